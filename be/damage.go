@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"time"
 
 	"dorisgo/meta"
@@ -111,13 +110,18 @@ func (n *Node) freshCatalog(ctx context.Context) error {
 	return n.Catalog.Wait(ctx, reply.CatalogIndex)
 }
 
-// onlyReplicas are the tablets that have no replica but the one here, and those that are being cloned from it.
-func (n *Node) onlyReplicas() map[int64]bool {
-	only := map[int64]bool{}
+// onlyReplica reports whether the catalog has no replica of a tablet but the one here.
+func (n *Node) onlyReplica(tabletID int64) (only bool) {
 	n.eachReplica(func(_ *meta.Partition, t *meta.Tablet, _ meta.Replica) {
-		if !slices.ContainsFunc(t.Replicas, func(r meta.Replica) bool { return r.BackendID != n.ID && !r.Cloning }) {
-			only[t.ID] = true
-		}
+		only = only || t.ID == tabletID && len(t.Replicas) == 1
 	})
 	return only
+}
+
+// replaceable is storage.Options.Replaceable.
+func (n *Node) replaceable(ctx context.Context) ([]int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	reply, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Replaceable, &fepb.ReplaceableRequest{BackendId: n.ID})
+	return reply.GetTabletIds(), err
 }

@@ -347,7 +347,8 @@ func (n *Node) open(ctx context.Context) (err error) {
 	so := n.cfg.Storage
 	so.FS, so.AcceptLoss = n.cfg.FS, acceptedRoots(n.cfg.AcceptLoss)
 	n.policies = newPolicies(n.Catalog)
-	so.TimeSeries, so.FieldsOf, so.SeriesOf, so.OnlyReplicas = n.policies.of, n.policies.fieldsOf, n.policies.seriesOf, n.onlyReplicas
+	so.TimeSeries, so.FieldsOf, so.SeriesOf, so.OnlyReplica = n.policies.of, n.policies.fieldsOf, n.policies.seriesOf, n.onlyReplica
+	so.Replaceable = n.replaceable
 	so.Splits, so.RecordsGrowth = n.policies.splits, n.policies.recordsGrowth
 	so.Files, so.Fetch = n.cfg.files(), n.executor.Cache.Fetch
 	n.buckets.byLocation = map[string]openBucket{}

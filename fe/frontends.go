@@ -41,6 +41,14 @@ func (s server) MayStop(_ context.Context, r *fepb.MayStopRequest) (*fepb.MaySto
 	return &fepb.MayStopReply{Awaited: s.n.facts.MayStop(r, up)}, nil
 }
 
+// Replaceable implements fepb.FrontendServer.
+func (s server) Replaceable(_ context.Context, r *fepb.ReplaceableRequest) (*fepb.ReplaceableReply, error) {
+	if _, ready := s.n.Raft.Ready(); !ready {
+		return nil, doriserr.ToStatus(peer.NotLeaderError(s.n.changer.leaderAddr()))
+	}
+	return &fepb.ReplaceableReply{TabletIds: meta.CopyOf(s.n.Raft).Replaceable(r.BackendId)}, nil
+}
+
 // Processes implements fepb.FrontendServer.
 func (s server) Processes(context.Context, *fepb.ProcessesRequest) (*fepb.ProcessesReply, error) {
 	return &fepb.ProcessesReply{Processes: s.n.facts.ProcessList()}, nil

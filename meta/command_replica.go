@@ -352,6 +352,21 @@ func (s *State) Copiers(partitionID, tabletID, version int64) (backends []*Backe
 	return backends
 }
 
+// Replaceable are the tablets of a BE, also in the recycle bin, that are complete on another live BE. They are sorted.
+func (s *State) Replaceable(backendID int64) (tabletIDs []int64) {
+	for id, place := range s.places {
+		for tablet, holders := range place.holders {
+			if _, here := place.ids[tabletBackend{tablet, backendID}]; here && slices.ContainsFunc(holders, func(h int64) bool {
+				return h != backendID && s.alive(h) && s.book.Missing(id, tablet, h) == 0
+			}) {
+				tabletIDs = append(tabletIDs, tablet)
+			}
+		}
+	}
+	slices.Sort(tabletIDs)
+	return tabletIDs
+}
+
 // ReportDurable takes a BE's word through which versions it holds partitions
 // durably.
 type ReportDurable struct {

@@ -66,6 +66,8 @@ type Engine struct {
 	rootWake chan struct{}
 	// ending tells writes that wait for room to give up.
 	ending atomic.Bool
+	// lost has what the other roots have noted of each failed one. It belongs to runRoots.
+	lost map[*disk.Root]record.Lost
 	// returned are the roots, by UUID, that were out of service before this start, while the others went on.
 	returned map[disk.UUID]record.Lost
 }
@@ -104,7 +106,7 @@ func openMending(ctx context.Context, opts Options) (e *Engine, err error) {
 func newEngine(opts Options) *Engine {
 	e := &Engine{
 		opts: opts, cache: pebble.NewCache(opts.CacheBytes),
-		txns: map[int64]*txn{}, rootWake: make(chan struct{}, 1),
+		txns: map[int64]*txn{}, rootWake: make(chan struct{}, 1), lost: map[*disk.Root]record.Lost{},
 		flush: compaction.NewQueue(), fileLookups: make(chan struct{}, maxFileLookups), steps: make(chan struct{}, maxSteps),
 		pools: publishPools(opts.MaxPublishes), quiet: compaction.NewQueue(),
 	}

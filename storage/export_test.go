@@ -42,7 +42,8 @@ func AbandonRoots(ctx context.Context, e *Engine) error {
 			}
 		}
 	}
-	return nil
+	_, err := e.stopAwaiting(ctx, 0)
+	return err
 }
 
 // PollSpace maintains the ballast files, as Run does.

@@ -2,9 +2,11 @@ package storage
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"dorisgo/internal/retry"
+	"dorisgo/storage/disk"
 	"dorisgo/storage/replica"
 )
 
@@ -18,7 +20,7 @@ const (
 func (e *Engine) runHeal(ctx context.Context) error {
 	for due := map[int64]time.Time{}; retry.Sleep(ctx, healEvery); {
 		for _, r := range e.roots {
-			_ = r.RecheckUnreadable(func() bool { return len(e.onlyReplicasOn(r)) == 0 }) // the root reports what it finds
+			_ = r.RecheckUnreadable(func() bool { return e.allReplaceable(ctx, r) }) // the root reports what it finds
 		}
 		next := map[int64]time.Time{}
 		for _, t := range e.tablets.sorted() {
@@ -42,6 +44,15 @@ func (e *Engine) runHeal(ctx context.Context) error {
 		due = next
 	}
 	return nil
+}
+
+// allReplaceable reports whether other backends have all tablets of a root complete.
+func (e *Engine) allReplaceable(ctx context.Context, r *disk.Root) bool {
+	ids, err := e.opts.Replaceable(ctx)
+	return err == nil && !slices.ContainsFunc(e.tablets.sorted(), func(t *replica.Replica) bool {
+		_, found := slices.BinarySearch(ids, t.TabletID)
+		return t.Root == r && !t.Dropped() && !found
+	})
 }
 
 // heal puts a tablet back into service whose damaged rowsets are sound again, and publishes what

@@ -24,7 +24,7 @@ func TestHeal(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		fs := vfs.NewMem()
 		o := options(fs)
-		o.KeepEntries, o.OnlyReplicas = 1, func() map[int64]bool { return map[int64]bool{11: true} }
+		o.KeepEntries, o.OnlyReplica = 1, func(int64) bool { return true }
 		e := open(t, o)
 		others := func(first, last int64) {
 			for v := first; v <= last; v++ {

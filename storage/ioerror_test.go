@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -92,7 +93,6 @@ func flakyOptions(fs vfs.FS, roots int) storage.Options {
 	o := options(fs)
 	o.Roots = []storage.Root{{Path: "/sound"}, {Path: "/r1"}}[2-roots:]
 	o.StaleSweep, o.CompactMinFiles = -1, 3
-	o.OnlyReplicas = func() map[int64]bool { return map[int64]bool{11: true, 12: true, 13: true} }
 	return o
 }
 
@@ -263,7 +263,9 @@ func TestBadSectorInATable(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c, d := f.on(t, f.disk), newFlakyDisk(f.disk)
 				c.disk, c.o.FS, c.o.Now = d.mem, d.fs(), time.Now
-				c.o.OnlyReplicas = func() map[int64]bool { return map[int64]bool{uniqueTablet: way != "other replicas"} }
+				if way == "other replicas" {
+					c.o.Replaceable = replaceable(append(slices.Collect(maps.Keys(c.rows)), uniqueTablet)...)
+				}
 				c.start()
 				noError(t, storage.FlushPebble(c.Engine, true))
 				path, err := storage.FirstTable(c.Engine)

@@ -3,9 +3,10 @@ package storage
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
+	"sync"
+	"time"
 
 	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
@@ -44,9 +45,18 @@ func (e *Engine) runRoots(ctx context.Context) error {
 		if err := e.roots.Err(); err != nil {
 			return err
 		}
+		waiting, err := e.stopAwaiting(ctx, awaitAtLeast)
+		if err != nil && ctx.Err() == nil {
+			e.opts.Logger.Error("cannot continue without a failed storage root yet", "err", err)
+		}
+		var again <-chan time.Time
+		if waiting {
+			again = time.After(awaitAtLeast)
+		}
 		select {
 		case <-ctx.Done():
 			return nil
+		case <-again:
 		case <-e.rootWake:
 		}
 	}
@@ -57,18 +67,22 @@ func (e *Engine) runRoots(ctx context.Context) error {
 // clone, on another root. The other roots note it first, with how far each
 // partition was published on it, so that what it claims is judged when it comes
 // back (rejoinRoots). What it had is not touched.
-//
-// A partition with a tablet that no other backend has waits for the root instead. No clone could rebuild
-// that tablet, and the frontends must keep the publishes that the root may have lost.
+// Its partitions first wait for it: see awaitedRoot.
 func (e *Engine) abandonRoot(ctx context.Context, r *disk.Root) error {
 	parts := e.partitionsSorted()
 	note := record.Lost{AtMs: e.opts.Now().UnixMilli()}
-	irreplaceable := e.onlyReplicasOn(r)
-	for _, p := range parts {
-		if version, ok := p.leave(r, irreplaceable[p.id]); ok {
-			note.Partitions = append(note.Partitions, record.Published{PartitionID: p.id, Version: version})
+	tablets := map[int64][]int64{}
+	for _, t := range e.tablets.sorted() {
+		if t.Root == r && !t.Dropped() {
+			tablets[t.PartitionID] = append(tablets[t.PartitionID], t.TabletID)
 		}
 	}
+	for _, p := range parts {
+		if waits := p.await(r, tablets[p.id]); waits {
+			note.Partitions = append(note.Partitions, record.Published{PartitionID: p.id})
+		}
+	}
+	e.lost[r] = note
 	if err := e.roots.NoteLost(r.UUID, note); err != nil {
 		return err
 	}
@@ -89,36 +103,93 @@ func (e *Engine) abandonRoot(ctx context.Context, r *disk.Root) error {
 	return ctx.Err()
 }
 
-// onlyReplicasOn has the partitions with a tablet on a root that no other backend has.
-func (e *Engine) onlyReplicasOn(r *disk.Root) map[int64]bool {
-	partitions, only := map[int64]bool{}, e.opts.OnlyReplicas()
-	for _, t := range e.tablets.sorted() {
-		if t.Root == r && only[t.TabletID] {
-			partitions[t.PartitionID] = true
-		}
-	}
-	return partitions
+// awaitedRoot is a failed root with a part of a partition.
+//
+// Going on without it means that its tablets are made anew, and that the frontends forget the publishes which it may
+// have lost. That is safe only if another backend has those tablets complete. If they have one replica, or the disks
+// of all replicas have failed together, the root is all there is. So the partition waits until the leader has said that
+// it need not, and if the root is back before that, it continues as after a crash.
+type awaitedRoot struct {
+	root    *disk.Root
+	tablets []int64
+	// durable is that of the partition when the root failed, and through the last version that may have brought it rows.
+	durable, through int64
+	since            time.Time
 }
 
-// leave returns the last version that may have brought rows to a failed root, or 0 if the partition
-// is to wait for it. ok is false if the root has no part of the partition.
-func (p *partition) leave(r *disk.Root, wait bool) (version int64, ok bool) {
+// awaitAtLeast lets the other backends report what they have lost in the same fault.
+const awaitAtLeast = 5 * time.Second
+
+// await makes a partition wait for a failed root, and reports whether that has a part of it.
+func (p *partition) await(r *disk.Root, tablets []int64) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if slices.ContainsFunc(p.awaits, func(a awaitedRoot) bool { return a.root == r }) {
+		return true
+	}
 	if p.homes[r.Index] == nil {
-		return 0, false
+		return false
 	}
-	if wait || p.awaits != nil {
-		p.awaits = fmt.Errorf("%w. Partition %d has a tablet only there, and takes no rows until that disk is back", r.Err(), p.id)
-		p.awaitsAt = p.durableLocked()
-		return 0, true
-	}
+	a := awaitedRoot{root: r, tablets: tablets, durable: p.durableLocked(), since: time.Now()}
 	for _, h := range p.homes { // a publish may have reached only the others
 		if h != nil {
-			version = max(version, h.through)
+			a.through = max(a.through, h.through)
 		}
 	}
-	return version, true
+	p.awaits = append(p.awaits, a)
+	for i := range p.awaits {
+		p.awaits[i].durable = a.durable
+	}
+	return true
+}
+
+// stopAwaiting lets the partitions go on whose lost tablets can be cloned. It reports whether some still wait.
+func (e *Engine) stopAwaiting(ctx context.Context, after time.Duration) (waiting bool, _ error) {
+	replaceable := sync.OnceValues(func() ([]int64, error) { return e.opts.Replaceable(ctx) })
+	free := func(a awaitedRoot) bool {
+		ids, err := replaceable()
+		return err == nil && !slices.ContainsFunc(a.tablets, func(id int64) bool {
+			_, found := slices.BinarySearch(ids, id)
+			return !found
+		})
+	}
+	freed := map[*disk.Root]map[int64]int64{}
+	for _, p := range e.partitionsSorted() {
+		p.mu.Lock()
+		awaits := slices.Clone(p.awaits)
+		p.mu.Unlock()
+		if slices.ContainsFunc(awaits, func(a awaitedRoot) bool { return time.Since(a.since) < after || !free(a) }) {
+			waiting = true
+			continue
+		}
+		for _, a := range awaits {
+			if freed[a.root] == nil {
+				freed[a.root] = map[int64]int64{}
+			}
+			freed[a.root][p.id] = a.through
+		}
+	}
+	for r, through := range freed {
+		note := e.lost[r]
+		note.AtMs++ // it is newer than each copy of the earlier note
+		for i, p := range note.Partitions {
+			note.Partitions[i].Version = max(p.Version, through[p.PartitionID])
+		}
+		e.lost[r] = note
+		if err := e.roots.NoteLost(r.UUID, note); err != nil {
+			return true, err
+		}
+	}
+	for _, through := range freed {
+		for id := range through {
+			p := e.partition(id)
+			p.mu.Lock()
+			p.awaits = nil
+			p.advance()
+			p.mu.Unlock()
+		}
+	}
+	return waiting, nil
 }
 
 // abandonHome takes a root's part of a partition and its tablets out of memory.

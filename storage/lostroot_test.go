@@ -1,8 +1,10 @@
 package storage_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,7 +22,12 @@ func twoRoots(mem vfs.FS) (storage.Options, *breaker) {
 	b := &breaker{kind: errorfs.OpFileSyncData, path: "/r1/meta"}
 	o := options(errorfs.Wrap(mem, errorfs.InjectorFunc(b.MaybeError)))
 	o.Roots = []storage.Root{{Path: "/r1"}, {Path: "/r2"}}
+	o.Replaceable = replaceable(11, 12, 13, 14, 15)
 	return o, b
+}
+
+func replaceable(tabletIDs ...int64) func(context.Context) ([]int64, error) {
+	return func(context.Context) ([]int64, error) { return slices.Sorted(slices.Values(tabletIDs)), nil }
 }
 
 // asReplica names the replica that a rowset is for.
@@ -214,7 +221,9 @@ func TestNewerReplicaWins(t *testing.T) {
 func lostPublish(t *testing.T, only bool) (e *storage.Engine, o storage.Options, orders []storage.Publish) {
 	o, b := twoRoots(vfs.NewMem())
 	o.Roots[0], o.Roots[1] = o.Roots[1], o.Roots[0] // a publish goes through them in order
-	o.OnlyReplicas = func() map[int64]bool { return map[int64]bool{11: only} }
+	if only {
+		o.Replaceable = replaceable(12)
+	}
 	e = open(t, o)
 	for v := int64(2); v <= 3; v++ {
 		rowsets := []storage.PendingRowset{asReplica(rows(10*v, v, 12, v), 112), asReplica(rows(10*v+1, v, 11, v), 111)}
@@ -255,7 +264,7 @@ func TestAnOnlyReplicaWaitsForItsRoot(t *testing.T) {
 	wantRows(t, o.FS, e, 12, 3, 2, 3)
 }
 
-// If the disks of all replicas fail together, no clone comes, and the returned copies are all that is left.
+// If the other replicas fail too before a clone has come, the returned copy is all that is left.
 func TestAReturnedTabletWinsOverAnEmptyOne(t *testing.T) {
 	for _, commits := range []bool{false, true} {
 		mem := vfs.NewMem()

@@ -110,9 +110,12 @@ type Options struct {
 	// by size as the two options above say; nil for never. It may be asked often and
 	// change its answers.
 	TimeSeries func(partitionID int64) (compaction.TimeSeries, bool)
-	// OnlyReplicas returns the tablets that have no replica elsewhere; nil for none. It is called
-	// only after damage or a disk's error.
-	OnlyReplicas func() map[int64]bool
+	// OnlyReplica reports whether a tablet has no replica elsewhere; nil for never. It is asked
+	// only of damaged ones.
+	OnlyReplica func(tabletID int64) bool
+	// Replaceable returns, in order, the tablets that another backend has complete right now; nil for none.
+	// It is called only after an error of a disk.
+	Replaceable func(context.Context) ([]int64, error)
 	// MaxVersions is max_tablet_version_num: how many rowsets a tablet may have
 	// before writes to it are refused; default 2000.
 	MaxVersions int
@@ -161,8 +164,8 @@ func (o Options) withDefaults() (Options, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if o.OnlyReplicas == nil {
-		o.OnlyReplicas = func() map[int64]bool { return nil }
+	if o.Replaceable == nil {
+		o.Replaceable = func(context.Context) ([]int64, error) { return nil, nil }
 	}
 	if o.Fatal == nil {
 		o.Fatal = func(root, msg string) {

@@ -33,10 +33,8 @@ type partition struct {
 	waitMu  sync.Mutex
 	changed chan struct{}
 	dropped bool
-	// awaits is the error of a failed root that has the only replica of one of its tablets. Nothing changes here until
-	// that root is back, and the partition counts as durable only through awaitsAt. Both are guarded by mu.
-	awaits   error
-	awaitsAt int64
+	// awaits are the failed roots without which nothing may change here; guarded by mu.
+	awaits []awaitedRoot
 	// filling are the tablet whose hole is being filled, if any, and those that come next; guarded by mu.
 	filling []*replica.Replica
 	// filledAt is when a fill last published a version; guarded by mu.
@@ -146,7 +144,7 @@ func (p *partition) advance() {
 			least = h.through
 		}
 	}
-	if least > p.published.Load() && p.awaits == nil {
+	if least > p.published.Load() && len(p.awaits) == 0 {
 		p.published.Store(least)
 		p.wake(p.dropped)
 	}

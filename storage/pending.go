@@ -181,7 +181,7 @@ func (w *pendingWrite) add(rs *PendingRowset) error {
 		return conflict("rowset %s of transaction %d was written by an earlier owner", rs.ID, rs.TxnID)
 	}
 	// No other replica could make the rows visible. The frontends refuse them too, but only a heartbeat later.
-	if t.ResumeAt() != 0 && w.e.opts.OnlyReplicas()[t.TabletID] {
+	if only := w.e.opts.OnlyReplica; t.ResumeAt() != 0 && only != nil && only(t.TabletID) {
 		return corrupt("the only replica of tablet %d is damaged, and takes no rows until it is repaired: see dorisgo cluster status", t.TabletID)
 	}
 	if versions, _ := t.Rowsets(); versions >= w.e.opts.MaxVersions && !w.reserve {

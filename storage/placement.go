@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"fmt"
 	"slices"
 
 	"dorisgo/storage/disk"
@@ -89,8 +90,8 @@ func (p *partition) placeable(replicas []TabletReplica, version int64) []TabletR
 // published now. The records are durable on return if synced is set, else with
 // what the roots sync next.
 func (p *partition) place(replicas []TabletReplica, synced bool) error {
-	if p.awaits != nil {
-		return p.awaits
+	if len(p.awaits) > 0 {
+		return fmt.Errorf("%w. Partition %d takes no rows here until that disk is back, or its tablets are complete elsewhere", p.awaits[0].root.Err(), p.id)
 	}
 	fresh := make([][]*replica.Replica, len(p.e.roots))
 	homes := make([]*home, len(p.e.roots))

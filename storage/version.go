@@ -31,7 +31,10 @@ func (p *partition) durableVersion() int64 {
 }
 
 func (p *partition) durableLocked() int64 {
-	least := p.awaitsAt
+	least := int64(0)
+	if len(p.awaits) > 0 {
+		least = p.awaits[0].durable
+	}
 	for _, h := range p.homes {
 		if h != nil && (least == 0 || h.durable.Load() < least) {
 			least = h.durable.Load()

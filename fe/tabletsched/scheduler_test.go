@@ -190,3 +190,20 @@ func TestADeadBackendCausesFewPlans(t *testing.T) {
 		t.Errorf("%d plans, and with a spare backend %+v", plans, p)
 	}
 }
+
+func TestWhatIsReplaceable(t *testing.T) {
+	c := newCluster(t, 3)
+	be := c.backends()
+	shared := c.table("shared", be)
+	c.table("alone", be[:1])
+	want := func(n int) {
+		t.Helper()
+		if ids := meta.CopyOf(c).Replaceable(be[0]); len(ids) != n {
+			t.Errorf("%v can be replaced, want %d tablets", ids, n)
+		}
+	}
+	c.commit(shared.ID, be[1])
+	want(1)
+	c.setAlive(be[2], false)
+	want(0)
+}

@@ -7,6 +7,6 @@ var diskMutations = []mutation{
 	{"failed-disk: a start writes the MANIFEST again", "storage/disk/damage.go", `err = r.rewrite(desc.ManifestFilename)`, `err = nil`, "storage", "TestPassingDiskErrorsCostNoRows"},
 	{"failed-disk: a start writes the raft log again", "raftfsm/store.go", `fsutil.Rewrite(s.fs, s.path, int64(s.end))`, `s.file.SyncData()`, "raftfsm", "TestAFailedFsyncIsNotBelievedAfterARestart"},
 	{"failed-disk: a bad sector is reported", "storage/disk/damage.go", `r.NoteReadError(path)`, `_ = path`, "storage", "TestBadSectorInATable"},
-	{"failed-disk: an only replica waits for its root", "storage/lostroot.go", `if wait || p.awaits != nil {`, `if p.awaits != nil {`, "storage", "TestPassingDiskErrorsCostNoRows"},
+	{"failed-disk: an only replica waits for its root", "storage/lostroot.go", `time.Since(a.since) < after || !free(a)`, `time.Since(a.since) < after || !free(a) && false`, "storage", "TestPassingDiskErrorsCostNoRows"},
 	{"failed-disk: an only replica is not given up", "storage/disk/unreadable.go", ` || !replaceable()`, ``, "storage", "TestBadSectorInATable"},
 }

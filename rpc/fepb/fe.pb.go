@@ -4380,6 +4380,95 @@ func (x *CheckTokenReply) GetBeginBy() int64 {
 	return 0
 }
 
+type ReplaceableRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	BackendId     int64                  `protobuf:"varint,1,opt,name=backend_id,json=backendId,proto3" json:"backend_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplaceableRequest) Reset() {
+	*x = ReplaceableRequest{}
+	mi := &file_fepb_fe_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplaceableRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplaceableRequest) ProtoMessage() {}
+
+func (x *ReplaceableRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_fepb_fe_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplaceableRequest.ProtoReflect.Descriptor instead.
+func (*ReplaceableRequest) Descriptor() ([]byte, []int) {
+	return file_fepb_fe_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *ReplaceableRequest) GetBackendId() int64 {
+	if x != nil {
+		return x.BackendId
+	}
+	return 0
+}
+
+type ReplaceableReply struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In ascending order.
+	TabletIds     []int64 `protobuf:"varint,1,rep,packed,name=tablet_ids,json=tabletIds,proto3" json:"tablet_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplaceableReply) Reset() {
+	*x = ReplaceableReply{}
+	mi := &file_fepb_fe_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplaceableReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplaceableReply) ProtoMessage() {}
+
+func (x *ReplaceableReply) ProtoReflect() protoreflect.Message {
+	mi := &file_fepb_fe_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplaceableReply.ProtoReflect.Descriptor instead.
+func (*ReplaceableReply) Descriptor() ([]byte, []int) {
+	return file_fepb_fe_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *ReplaceableReply) GetTabletIds() []int64 {
+	if x != nil {
+		return x.TabletIds
+	}
+	return nil
+}
+
 type MayStopRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One of the two is set.
@@ -4393,7 +4482,7 @@ type MayStopRequest struct {
 
 func (x *MayStopRequest) Reset() {
 	*x = MayStopRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[46]
+	mi := &file_fepb_fe_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4405,7 +4494,7 @@ func (x *MayStopRequest) String() string {
 func (*MayStopRequest) ProtoMessage() {}
 
 func (x *MayStopRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[46]
+	mi := &file_fepb_fe_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4418,7 +4507,7 @@ func (x *MayStopRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayStopRequest.ProtoReflect.Descriptor instead.
 func (*MayStopRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{46}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *MayStopRequest) GetBackendId() int64 {
@@ -4452,7 +4541,7 @@ type MayStopReply struct {
 
 func (x *MayStopReply) Reset() {
 	*x = MayStopReply{}
-	mi := &file_fepb_fe_proto_msgTypes[47]
+	mi := &file_fepb_fe_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4464,7 +4553,7 @@ func (x *MayStopReply) String() string {
 func (*MayStopReply) ProtoMessage() {}
 
 func (x *MayStopReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[47]
+	mi := &file_fepb_fe_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4477,7 +4566,7 @@ func (x *MayStopReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayStopReply.ProtoReflect.Descriptor instead.
 func (*MayStopReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{47}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MayStopReply) GetAwaited() []string {
@@ -4497,7 +4586,7 @@ type ReportLoginRequest struct {
 
 func (x *ReportLoginRequest) Reset() {
 	*x = ReportLoginRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[48]
+	mi := &file_fepb_fe_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4509,7 +4598,7 @@ func (x *ReportLoginRequest) String() string {
 func (*ReportLoginRequest) ProtoMessage() {}
 
 func (x *ReportLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[48]
+	mi := &file_fepb_fe_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4522,7 +4611,7 @@ func (x *ReportLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportLoginRequest.ProtoReflect.Descriptor instead.
 func (*ReportLoginRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{48}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReportLoginRequest) GetUser() string {
@@ -4549,7 +4638,7 @@ type ReportLoginReply struct {
 
 func (x *ReportLoginReply) Reset() {
 	*x = ReportLoginReply{}
-	mi := &file_fepb_fe_proto_msgTypes[49]
+	mi := &file_fepb_fe_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4561,7 +4650,7 @@ func (x *ReportLoginReply) String() string {
 func (*ReportLoginReply) ProtoMessage() {}
 
 func (x *ReportLoginReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[49]
+	mi := &file_fepb_fe_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4574,7 +4663,7 @@ func (x *ReportLoginReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportLoginReply.ProtoReflect.Descriptor instead.
 func (*ReportLoginReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{49}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ReportLoginReply) GetCatalogIndex() uint64 {
@@ -4596,7 +4685,7 @@ type AbortRequest struct {
 
 func (x *AbortRequest) Reset() {
 	*x = AbortRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[50]
+	mi := &file_fepb_fe_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4608,7 +4697,7 @@ func (x *AbortRequest) String() string {
 func (*AbortRequest) ProtoMessage() {}
 
 func (x *AbortRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[50]
+	mi := &file_fepb_fe_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4621,7 +4710,7 @@ func (x *AbortRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortRequest.ProtoReflect.Descriptor instead.
 func (*AbortRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{50}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *AbortRequest) GetRequestId() []byte {
@@ -4660,7 +4749,7 @@ type AbortReply struct {
 
 func (x *AbortReply) Reset() {
 	*x = AbortReply{}
-	mi := &file_fepb_fe_proto_msgTypes[51]
+	mi := &file_fepb_fe_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4672,7 +4761,7 @@ func (x *AbortReply) String() string {
 func (*AbortReply) ProtoMessage() {}
 
 func (x *AbortReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[51]
+	mi := &file_fepb_fe_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4685,7 +4774,7 @@ func (x *AbortReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortReply.ProtoReflect.Descriptor instead.
 func (*AbortReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{51}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{53}
 }
 
 type FinishTwoPhaseRequest struct {
@@ -4708,7 +4797,7 @@ type FinishTwoPhaseRequest struct {
 
 func (x *FinishTwoPhaseRequest) Reset() {
 	*x = FinishTwoPhaseRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[52]
+	mi := &file_fepb_fe_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4720,7 +4809,7 @@ func (x *FinishTwoPhaseRequest) String() string {
 func (*FinishTwoPhaseRequest) ProtoMessage() {}
 
 func (x *FinishTwoPhaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[52]
+	mi := &file_fepb_fe_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4733,7 +4822,7 @@ func (x *FinishTwoPhaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhaseRequest.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhaseRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{52}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *FinishTwoPhaseRequest) GetRequestId() []byte {
@@ -4801,7 +4890,7 @@ type FinishTwoPhaseReply struct {
 
 func (x *FinishTwoPhaseReply) Reset() {
 	*x = FinishTwoPhaseReply{}
-	mi := &file_fepb_fe_proto_msgTypes[53]
+	mi := &file_fepb_fe_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4813,7 +4902,7 @@ func (x *FinishTwoPhaseReply) String() string {
 func (*FinishTwoPhaseReply) ProtoMessage() {}
 
 func (x *FinishTwoPhaseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[53]
+	mi := &file_fepb_fe_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4826,7 +4915,7 @@ func (x *FinishTwoPhaseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhaseReply.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhaseReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{53}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *FinishTwoPhaseReply) GetState() int32 {
@@ -4859,7 +4948,7 @@ type TakeOverRequest struct {
 
 func (x *TakeOverRequest) Reset() {
 	*x = TakeOverRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[54]
+	mi := &file_fepb_fe_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4871,7 +4960,7 @@ func (x *TakeOverRequest) String() string {
 func (*TakeOverRequest) ProtoMessage() {}
 
 func (x *TakeOverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[54]
+	mi := &file_fepb_fe_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4884,7 +4973,7 @@ func (x *TakeOverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOverRequest.ProtoReflect.Descriptor instead.
 func (*TakeOverRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{54}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *TakeOverRequest) GetBackendId() int64 {
@@ -4976,7 +5065,7 @@ type TakeOverReply struct {
 
 func (x *TakeOverReply) Reset() {
 	*x = TakeOverReply{}
-	mi := &file_fepb_fe_proto_msgTypes[55]
+	mi := &file_fepb_fe_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4988,7 +5077,7 @@ func (x *TakeOverReply) String() string {
 func (*TakeOverReply) ProtoMessage() {}
 
 func (x *TakeOverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[55]
+	mi := &file_fepb_fe_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5001,7 +5090,7 @@ func (x *TakeOverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOverReply.ProtoReflect.Descriptor instead.
 func (*TakeOverReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{55}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *TakeOverReply) GetState() int32 {
@@ -5071,7 +5160,7 @@ type ReleaseRequest struct {
 
 func (x *ReleaseRequest) Reset() {
 	*x = ReleaseRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[56]
+	mi := &file_fepb_fe_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5083,7 +5172,7 @@ func (x *ReleaseRequest) String() string {
 func (*ReleaseRequest) ProtoMessage() {}
 
 func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[56]
+	mi := &file_fepb_fe_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5096,7 +5185,7 @@ func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{56}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ReleaseRequest) GetBackendId() int64 {
@@ -5128,7 +5217,7 @@ type ReleaseReply struct {
 
 func (x *ReleaseReply) Reset() {
 	*x = ReleaseReply{}
-	mi := &file_fepb_fe_proto_msgTypes[57]
+	mi := &file_fepb_fe_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5140,7 +5229,7 @@ func (x *ReleaseReply) String() string {
 func (*ReleaseReply) ProtoMessage() {}
 
 func (x *ReleaseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[57]
+	mi := &file_fepb_fe_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5153,7 +5242,7 @@ func (x *ReleaseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseReply.ProtoReflect.Descriptor instead.
 func (*ReleaseReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{57}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{59}
 }
 
 type OutcomesRequest struct {
@@ -5171,7 +5260,7 @@ type OutcomesRequest struct {
 
 func (x *OutcomesRequest) Reset() {
 	*x = OutcomesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[58]
+	mi := &file_fepb_fe_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5183,7 +5272,7 @@ func (x *OutcomesRequest) String() string {
 func (*OutcomesRequest) ProtoMessage() {}
 
 func (x *OutcomesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[58]
+	mi := &file_fepb_fe_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5196,7 +5285,7 @@ func (x *OutcomesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomesRequest.ProtoReflect.Descriptor instead.
 func (*OutcomesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{58}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *OutcomesRequest) GetTxnIds() []int64 {
@@ -5235,7 +5324,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fepb_fe_proto_msgTypes[59]
+	mi := &file_fepb_fe_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5247,7 +5336,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[59]
+	mi := &file_fepb_fe_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5260,7 +5349,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{59}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *Outcome) GetTxnId() int64 {
@@ -5302,7 +5391,7 @@ type OutcomesReply struct {
 
 func (x *OutcomesReply) Reset() {
 	*x = OutcomesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[60]
+	mi := &file_fepb_fe_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5314,7 +5403,7 @@ func (x *OutcomesReply) String() string {
 func (*OutcomesReply) ProtoMessage() {}
 
 func (x *OutcomesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[60]
+	mi := &file_fepb_fe_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5327,7 +5416,7 @@ func (x *OutcomesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomesReply.ProtoReflect.Descriptor instead.
 func (*OutcomesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{60}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *OutcomesReply) GetOutcomes() []*Outcome {
@@ -5355,7 +5444,7 @@ type WatchCatalogRequest struct {
 
 func (x *WatchCatalogRequest) Reset() {
 	*x = WatchCatalogRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[61]
+	mi := &file_fepb_fe_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5367,7 +5456,7 @@ func (x *WatchCatalogRequest) String() string {
 func (*WatchCatalogRequest) ProtoMessage() {}
 
 func (x *WatchCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[61]
+	mi := &file_fepb_fe_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5380,7 +5469,7 @@ func (x *WatchCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchCatalogRequest.ProtoReflect.Descriptor instead.
 func (*WatchCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{61}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *WatchCatalogRequest) GetBackendId() int64 {
@@ -5425,7 +5514,7 @@ type CatalogEvent struct {
 
 func (x *CatalogEvent) Reset() {
 	*x = CatalogEvent{}
-	mi := &file_fepb_fe_proto_msgTypes[62]
+	mi := &file_fepb_fe_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5437,7 +5526,7 @@ func (x *CatalogEvent) String() string {
 func (*CatalogEvent) ProtoMessage() {}
 
 func (x *CatalogEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[62]
+	mi := &file_fepb_fe_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5450,7 +5539,7 @@ func (x *CatalogEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogEvent.ProtoReflect.Descriptor instead.
 func (*CatalogEvent) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{62}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *CatalogEvent) GetIndex() uint64 {
@@ -5573,7 +5662,7 @@ type CatalogIndexRequest struct {
 
 func (x *CatalogIndexRequest) Reset() {
 	*x = CatalogIndexRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[63]
+	mi := &file_fepb_fe_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5585,7 +5674,7 @@ func (x *CatalogIndexRequest) String() string {
 func (*CatalogIndexRequest) ProtoMessage() {}
 
 func (x *CatalogIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[63]
+	mi := &file_fepb_fe_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5598,7 +5687,7 @@ func (x *CatalogIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogIndexRequest.ProtoReflect.Descriptor instead.
 func (*CatalogIndexRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{63}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{65}
 }
 
 type CatalogIndexReply struct {
@@ -5610,7 +5699,7 @@ type CatalogIndexReply struct {
 
 func (x *CatalogIndexReply) Reset() {
 	*x = CatalogIndexReply{}
-	mi := &file_fepb_fe_proto_msgTypes[64]
+	mi := &file_fepb_fe_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5622,7 +5711,7 @@ func (x *CatalogIndexReply) String() string {
 func (*CatalogIndexReply) ProtoMessage() {}
 
 func (x *CatalogIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[64]
+	mi := &file_fepb_fe_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5635,7 +5724,7 @@ func (x *CatalogIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogIndexReply.ProtoReflect.Descriptor instead.
 func (*CatalogIndexReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{64}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *CatalogIndexReply) GetIndex() uint64 {
@@ -5657,7 +5746,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[65]
+	mi := &file_fepb_fe_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5669,7 +5758,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[65]
+	mi := &file_fepb_fe_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5682,7 +5771,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{65}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ReadIndexRequest) GetStrong() bool {
@@ -5712,7 +5801,7 @@ type ReadIndexReply struct {
 
 func (x *ReadIndexReply) Reset() {
 	*x = ReadIndexReply{}
-	mi := &file_fepb_fe_proto_msgTypes[66]
+	mi := &file_fepb_fe_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5724,7 +5813,7 @@ func (x *ReadIndexReply) String() string {
 func (*ReadIndexReply) ProtoMessage() {}
 
 func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[66]
+	mi := &file_fepb_fe_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5737,7 +5826,7 @@ func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexReply.ProtoReflect.Descriptor instead.
 func (*ReadIndexReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{66}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ReadIndexReply) GetIndex() uint64 {
@@ -5773,7 +5862,7 @@ type ChangeRequest struct {
 
 func (x *ChangeRequest) Reset() {
 	*x = ChangeRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[67]
+	mi := &file_fepb_fe_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5785,7 +5874,7 @@ func (x *ChangeRequest) String() string {
 func (*ChangeRequest) ProtoMessage() {}
 
 func (x *ChangeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[67]
+	mi := &file_fepb_fe_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5798,7 +5887,7 @@ func (x *ChangeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeRequest.ProtoReflect.Descriptor instead.
 func (*ChangeRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{67}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ChangeRequest) GetCommand() []byte {
@@ -5825,7 +5914,7 @@ type ChangeReply struct {
 
 func (x *ChangeReply) Reset() {
 	*x = ChangeReply{}
-	mi := &file_fepb_fe_proto_msgTypes[68]
+	mi := &file_fepb_fe_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5837,7 +5926,7 @@ func (x *ChangeReply) String() string {
 func (*ChangeReply) ProtoMessage() {}
 
 func (x *ChangeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[68]
+	mi := &file_fepb_fe_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5850,7 +5939,7 @@ func (x *ChangeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeReply.ProtoReflect.Descriptor instead.
 func (*ChangeReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{68}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ChangeReply) GetResult() []byte {
@@ -5872,7 +5961,7 @@ type StateHashRequest struct {
 
 func (x *StateHashRequest) Reset() {
 	*x = StateHashRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[69]
+	mi := &file_fepb_fe_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5884,7 +5973,7 @@ func (x *StateHashRequest) String() string {
 func (*StateHashRequest) ProtoMessage() {}
 
 func (x *StateHashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[69]
+	mi := &file_fepb_fe_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5897,7 +5986,7 @@ func (x *StateHashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateHashRequest.ProtoReflect.Descriptor instead.
 func (*StateHashRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{69}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *StateHashRequest) GetIndex() uint64 {
@@ -5924,7 +6013,7 @@ type StateHashReply struct {
 
 func (x *StateHashReply) Reset() {
 	*x = StateHashReply{}
-	mi := &file_fepb_fe_proto_msgTypes[70]
+	mi := &file_fepb_fe_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5936,7 +6025,7 @@ func (x *StateHashReply) String() string {
 func (*StateHashReply) ProtoMessage() {}
 
 func (x *StateHashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[70]
+	mi := &file_fepb_fe_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5949,7 +6038,7 @@ func (x *StateHashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateHashReply.ProtoReflect.Descriptor instead.
 func (*StateHashReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{70}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StateHashReply) GetIndex() uint64 {
@@ -5976,7 +6065,7 @@ type GonePartitionsRequest struct {
 
 func (x *GonePartitionsRequest) Reset() {
 	*x = GonePartitionsRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[71]
+	mi := &file_fepb_fe_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5988,7 +6077,7 @@ func (x *GonePartitionsRequest) String() string {
 func (*GonePartitionsRequest) ProtoMessage() {}
 
 func (x *GonePartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[71]
+	mi := &file_fepb_fe_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6001,7 +6090,7 @@ func (x *GonePartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GonePartitionsRequest.ProtoReflect.Descriptor instead.
 func (*GonePartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{71}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *GonePartitionsRequest) GetPartitionIds() []int64 {
@@ -6028,7 +6117,7 @@ type GonePartitionsReply struct {
 
 func (x *GonePartitionsReply) Reset() {
 	*x = GonePartitionsReply{}
-	mi := &file_fepb_fe_proto_msgTypes[72]
+	mi := &file_fepb_fe_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6040,7 +6129,7 @@ func (x *GonePartitionsReply) String() string {
 func (*GonePartitionsReply) ProtoMessage() {}
 
 func (x *GonePartitionsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[72]
+	mi := &file_fepb_fe_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6053,7 +6142,7 @@ func (x *GonePartitionsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GonePartitionsReply.ProtoReflect.Descriptor instead.
 func (*GonePartitionsReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{72}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *GonePartitionsReply) GetPartitionIds() []int64 {
@@ -6079,7 +6168,7 @@ type GroupTableRequest struct {
 
 func (x *GroupTableRequest) Reset() {
 	*x = GroupTableRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[73]
+	mi := &file_fepb_fe_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6091,7 +6180,7 @@ func (x *GroupTableRequest) String() string {
 func (*GroupTableRequest) ProtoMessage() {}
 
 func (x *GroupTableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[73]
+	mi := &file_fepb_fe_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6104,7 +6193,7 @@ func (x *GroupTableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTableRequest.ProtoReflect.Descriptor instead.
 func (*GroupTableRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{73}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *GroupTableRequest) GetTableId() int64 {
@@ -6124,7 +6213,7 @@ type GroupTableReply struct {
 
 func (x *GroupTableReply) Reset() {
 	*x = GroupTableReply{}
-	mi := &file_fepb_fe_proto_msgTypes[74]
+	mi := &file_fepb_fe_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6136,7 +6225,7 @@ func (x *GroupTableReply) String() string {
 func (*GroupTableReply) ProtoMessage() {}
 
 func (x *GroupTableReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[74]
+	mi := &file_fepb_fe_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6149,7 +6238,7 @@ func (x *GroupTableReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTableReply.ProtoReflect.Descriptor instead.
 func (*GroupTableReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{74}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *GroupTableReply) GetTable() []byte {
@@ -6170,7 +6259,7 @@ type GoneReplicasRequest struct {
 
 func (x *GoneReplicasRequest) Reset() {
 	*x = GoneReplicasRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[75]
+	mi := &file_fepb_fe_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6182,7 +6271,7 @@ func (x *GoneReplicasRequest) String() string {
 func (*GoneReplicasRequest) ProtoMessage() {}
 
 func (x *GoneReplicasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[75]
+	mi := &file_fepb_fe_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6195,7 +6284,7 @@ func (x *GoneReplicasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoneReplicasRequest.ProtoReflect.Descriptor instead.
 func (*GoneReplicasRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{75}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *GoneReplicasRequest) GetBackendId() int64 {
@@ -6229,7 +6318,7 @@ type GoneReplicasReply struct {
 
 func (x *GoneReplicasReply) Reset() {
 	*x = GoneReplicasReply{}
-	mi := &file_fepb_fe_proto_msgTypes[76]
+	mi := &file_fepb_fe_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6241,7 +6330,7 @@ func (x *GoneReplicasReply) String() string {
 func (*GoneReplicasReply) ProtoMessage() {}
 
 func (x *GoneReplicasReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[76]
+	mi := &file_fepb_fe_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6254,7 +6343,7 @@ func (x *GoneReplicasReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoneReplicasReply.ProtoReflect.Descriptor instead.
 func (*GoneReplicasReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{76}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *GoneReplicasReply) GetReplicaIds() []int64 {
@@ -6272,7 +6361,7 @@ type WatchHintsRequest struct {
 
 func (x *WatchHintsRequest) Reset() {
 	*x = WatchHintsRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[77]
+	mi := &file_fepb_fe_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6284,7 +6373,7 @@ func (x *WatchHintsRequest) String() string {
 func (*WatchHintsRequest) ProtoMessage() {}
 
 func (x *WatchHintsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[77]
+	mi := &file_fepb_fe_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6297,7 +6386,7 @@ func (x *WatchHintsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchHintsRequest.ProtoReflect.Descriptor instead.
 func (*WatchHintsRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{77}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{79}
 }
 
 // Hints help to route loads and scans, and decide nothing.
@@ -6318,7 +6407,7 @@ type Hints struct {
 
 func (x *Hints) Reset() {
 	*x = Hints{}
-	mi := &file_fepb_fe_proto_msgTypes[78]
+	mi := &file_fepb_fe_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6330,7 +6419,7 @@ func (x *Hints) String() string {
 func (*Hints) ProtoMessage() {}
 
 func (x *Hints) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[78]
+	mi := &file_fepb_fe_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6343,7 +6432,7 @@ func (x *Hints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hints.ProtoReflect.Descriptor instead.
 func (*Hints) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{78}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Hints) GetStopping() []int64 {
@@ -6397,7 +6486,7 @@ type ShowRequest struct {
 
 func (x *ShowRequest) Reset() {
 	*x = ShowRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[79]
+	mi := &file_fepb_fe_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6409,7 +6498,7 @@ func (x *ShowRequest) String() string {
 func (*ShowRequest) ProtoMessage() {}
 
 func (x *ShowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[79]
+	mi := &file_fepb_fe_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6422,7 +6511,7 @@ func (x *ShowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowRequest.ProtoReflect.Descriptor instead.
 func (*ShowRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{79}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ShowRequest) GetUser() string {
@@ -6470,7 +6559,7 @@ type ShowReply struct {
 
 func (x *ShowReply) Reset() {
 	*x = ShowReply{}
-	mi := &file_fepb_fe_proto_msgTypes[80]
+	mi := &file_fepb_fe_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6482,7 +6571,7 @@ func (x *ShowReply) String() string {
 func (*ShowReply) ProtoMessage() {}
 
 func (x *ShowReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[80]
+	mi := &file_fepb_fe_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6495,7 +6584,7 @@ func (x *ShowReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowReply.ProtoReflect.Descriptor instead.
 func (*ShowReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{80}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ShowReply) GetColumns() []string {
@@ -6521,7 +6610,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_fepb_fe_proto_msgTypes[81]
+	mi := &file_fepb_fe_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6533,7 +6622,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[81]
+	mi := &file_fepb_fe_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6546,7 +6635,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{81}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Row) GetCells() []string {
@@ -6564,7 +6653,7 @@ type ProcessesRequest struct {
 
 func (x *ProcessesRequest) Reset() {
 	*x = ProcessesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[82]
+	mi := &file_fepb_fe_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6576,7 +6665,7 @@ func (x *ProcessesRequest) String() string {
 func (*ProcessesRequest) ProtoMessage() {}
 
 func (x *ProcessesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[82]
+	mi := &file_fepb_fe_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6589,7 +6678,7 @@ func (x *ProcessesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessesRequest.ProtoReflect.Descriptor instead.
 func (*ProcessesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{82}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{84}
 }
 
 type ProcessesReply struct {
@@ -6601,7 +6690,7 @@ type ProcessesReply struct {
 
 func (x *ProcessesReply) Reset() {
 	*x = ProcessesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[83]
+	mi := &file_fepb_fe_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6613,7 +6702,7 @@ func (x *ProcessesReply) String() string {
 func (*ProcessesReply) ProtoMessage() {}
 
 func (x *ProcessesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[83]
+	mi := &file_fepb_fe_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6626,7 +6715,7 @@ func (x *ProcessesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessesReply.ProtoReflect.Descriptor instead.
 func (*ProcessesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{83}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ProcessesReply) GetProcesses() []*Process {
@@ -6652,7 +6741,7 @@ type Process struct {
 
 func (x *Process) Reset() {
 	*x = Process{}
-	mi := &file_fepb_fe_proto_msgTypes[84]
+	mi := &file_fepb_fe_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6664,7 +6753,7 @@ func (x *Process) String() string {
 func (*Process) ProtoMessage() {}
 
 func (x *Process) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[84]
+	mi := &file_fepb_fe_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6677,7 +6766,7 @@ func (x *Process) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Process.ProtoReflect.Descriptor instead.
 func (*Process) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{84}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Process) GetId() uint32 {
@@ -6740,7 +6829,7 @@ type SlowQueriesRequest struct {
 
 func (x *SlowQueriesRequest) Reset() {
 	*x = SlowQueriesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[85]
+	mi := &file_fepb_fe_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6752,7 +6841,7 @@ func (x *SlowQueriesRequest) String() string {
 func (*SlowQueriesRequest) ProtoMessage() {}
 
 func (x *SlowQueriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[85]
+	mi := &file_fepb_fe_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6765,7 +6854,7 @@ func (x *SlowQueriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQueriesRequest.ProtoReflect.Descriptor instead.
 func (*SlowQueriesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{85}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *SlowQueriesRequest) GetUser() string {
@@ -6792,7 +6881,7 @@ type SlowQueriesReply struct {
 
 func (x *SlowQueriesReply) Reset() {
 	*x = SlowQueriesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[86]
+	mi := &file_fepb_fe_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6804,7 +6893,7 @@ func (x *SlowQueriesReply) String() string {
 func (*SlowQueriesReply) ProtoMessage() {}
 
 func (x *SlowQueriesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[86]
+	mi := &file_fepb_fe_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6817,7 +6906,7 @@ func (x *SlowQueriesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQueriesReply.ProtoReflect.Descriptor instead.
 func (*SlowQueriesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{86}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *SlowQueriesReply) GetQueries() []*SlowQuery {
@@ -6847,7 +6936,7 @@ type SlowQuery struct {
 
 func (x *SlowQuery) Reset() {
 	*x = SlowQuery{}
-	mi := &file_fepb_fe_proto_msgTypes[87]
+	mi := &file_fepb_fe_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6859,7 +6948,7 @@ func (x *SlowQuery) String() string {
 func (*SlowQuery) ProtoMessage() {}
 
 func (x *SlowQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[87]
+	mi := &file_fepb_fe_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6872,7 +6961,7 @@ func (x *SlowQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQuery.ProtoReflect.Descriptor instead.
 func (*SlowQuery) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{87}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *SlowQuery) GetId() string {
@@ -6958,7 +7047,7 @@ type KillRequest struct {
 
 func (x *KillRequest) Reset() {
 	*x = KillRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[88]
+	mi := &file_fepb_fe_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6970,7 +7059,7 @@ func (x *KillRequest) String() string {
 func (*KillRequest) ProtoMessage() {}
 
 func (x *KillRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[88]
+	mi := &file_fepb_fe_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6983,7 +7072,7 @@ func (x *KillRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillRequest.ProtoReflect.Descriptor instead.
 func (*KillRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{88}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *KillRequest) GetId() uint32 {
@@ -7017,7 +7106,7 @@ type KillReply struct {
 
 func (x *KillReply) Reset() {
 	*x = KillReply{}
-	mi := &file_fepb_fe_proto_msgTypes[89]
+	mi := &file_fepb_fe_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7029,7 +7118,7 @@ func (x *KillReply) String() string {
 func (*KillReply) ProtoMessage() {}
 
 func (x *KillReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[89]
+	mi := &file_fepb_fe_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7042,7 +7131,7 @@ func (x *KillReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillReply.ProtoReflect.Descriptor instead.
 func (*KillReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{89}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *KillReply) GetFound() bool {
@@ -7069,7 +7158,7 @@ type RedirectRequest struct {
 
 func (x *RedirectRequest) Reset() {
 	*x = RedirectRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[90]
+	mi := &file_fepb_fe_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7081,7 +7170,7 @@ func (x *RedirectRequest) String() string {
 func (*RedirectRequest) ProtoMessage() {}
 
 func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[90]
+	mi := &file_fepb_fe_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7094,7 +7183,7 @@ func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectRequest.ProtoReflect.Descriptor instead.
 func (*RedirectRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{90}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *RedirectRequest) GetMethod() string {
@@ -7156,7 +7245,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fepb_fe_proto_msgTypes[91]
+	mi := &file_fepb_fe_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7168,7 +7257,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[91]
+	mi := &file_fepb_fe_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7181,7 +7270,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{91}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Header) GetName() string {
@@ -7209,7 +7298,7 @@ type RedirectReply struct {
 
 func (x *RedirectReply) Reset() {
 	*x = RedirectReply{}
-	mi := &file_fepb_fe_proto_msgTypes[92]
+	mi := &file_fepb_fe_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7221,7 +7310,7 @@ func (x *RedirectReply) String() string {
 func (*RedirectReply) ProtoMessage() {}
 
 func (x *RedirectReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[92]
+	mi := &file_fepb_fe_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7234,7 +7323,7 @@ func (x *RedirectReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectReply.ProtoReflect.Descriptor instead.
 func (*RedirectReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{92}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *RedirectReply) GetStatus() int32 {
@@ -7703,7 +7792,13 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x03sum\x18\x03 \x01(\aR\x03sum\"_\n" +
 	"\x0fCheckTokenReply\x121\n" +
 	"\x06stored\x18\x01 \x01(\v2\x19.dorisgo.fepb.TokenHolderR\x06stored\x12\x19\n" +
-	"\bbegin_by\x18\x02 \x01(\x03R\abeginBy\"o\n" +
+	"\bbegin_by\x18\x02 \x01(\x03R\abeginBy\"3\n" +
+	"\x12ReplaceableRequest\x12\x1d\n" +
+	"\n" +
+	"backend_id\x18\x01 \x01(\x03R\tbackendId\"1\n" +
+	"\x10ReplaceableReply\x12\x1d\n" +
+	"\n" +
+	"tablet_ids\x18\x01 \x03(\x03R\ttabletIds\"o\n" +
 	"\x0eMayStopRequest\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x12\x1b\n" +
@@ -7949,7 +8044,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\n" +
 	"\x06SILENT\x10\x03\x12\n" +
 	"\n" +
-	"\x06BROKEN\x10\x042\x84\x11\n" +
+	"\x06BROKEN\x10\x042\xd5\x11\n" +
 	"\bFrontend\x12I\n" +
 	"\tHeartbeat\x12\x1e.dorisgo.fepb.HeartbeatRequest\x1a\x1c.dorisgo.fepb.HeartbeatReply\x12=\n" +
 	"\x05Begin\x12\x1a.dorisgo.fepb.BeginRequest\x1a\x18.dorisgo.fepb.BeginReply\x12@\n" +
@@ -7974,7 +8069,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\n" +
 	"CheckToken\x12\x1f.dorisgo.fepb.CheckTokenRequest\x1a\x1d.dorisgo.fepb.CheckTokenReply\x12O\n" +
 	"\vReportLogin\x12 .dorisgo.fepb.ReportLoginRequest\x1a\x1e.dorisgo.fepb.ReportLoginReply\x12C\n" +
-	"\aMayStop\x12\x1c.dorisgo.fepb.MayStopRequest\x1a\x1a.dorisgo.fepb.MayStopReply\x12I\n" +
+	"\aMayStop\x12\x1c.dorisgo.fepb.MayStopRequest\x1a\x1a.dorisgo.fepb.MayStopReply\x12O\n" +
+	"\vReplaceable\x12 .dorisgo.fepb.ReplaceableRequest\x1a\x1e.dorisgo.fepb.ReplaceableReply\x12I\n" +
 	"\tStateHash\x12\x1e.dorisgo.fepb.StateHashRequest\x1a\x1c.dorisgo.fepb.StateHashReply\x12D\n" +
 	"\n" +
 	"WatchHints\x12\x1f.dorisgo.fepb.WatchHintsRequest\x1a\x13.dorisgo.fepb.Hints0\x01\x12:\n" +
@@ -8002,7 +8098,7 @@ func file_fepb_fe_proto_rawDescGZIP() []byte {
 }
 
 var file_fepb_fe_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 106)
+var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 108)
 var file_fepb_fe_proto_goTypes = []any{
 	(WalCopy)(0),                  // 0: dorisgo.fepb.WalCopy
 	(TableFate)(0),                // 1: dorisgo.fepb.TableFate
@@ -8054,66 +8150,68 @@ var file_fepb_fe_proto_goTypes = []any{
 	(*TokenHolder)(nil),           // 47: dorisgo.fepb.TokenHolder
 	(*CheckTokenRequest)(nil),     // 48: dorisgo.fepb.CheckTokenRequest
 	(*CheckTokenReply)(nil),       // 49: dorisgo.fepb.CheckTokenReply
-	(*MayStopRequest)(nil),        // 50: dorisgo.fepb.MayStopRequest
-	(*MayStopReply)(nil),          // 51: dorisgo.fepb.MayStopReply
-	(*ReportLoginRequest)(nil),    // 52: dorisgo.fepb.ReportLoginRequest
-	(*ReportLoginReply)(nil),      // 53: dorisgo.fepb.ReportLoginReply
-	(*AbortRequest)(nil),          // 54: dorisgo.fepb.AbortRequest
-	(*AbortReply)(nil),            // 55: dorisgo.fepb.AbortReply
-	(*FinishTwoPhaseRequest)(nil), // 56: dorisgo.fepb.FinishTwoPhaseRequest
-	(*FinishTwoPhaseReply)(nil),   // 57: dorisgo.fepb.FinishTwoPhaseReply
-	(*TakeOverRequest)(nil),       // 58: dorisgo.fepb.TakeOverRequest
-	(*TakeOverReply)(nil),         // 59: dorisgo.fepb.TakeOverReply
-	(*ReleaseRequest)(nil),        // 60: dorisgo.fepb.ReleaseRequest
-	(*ReleaseReply)(nil),          // 61: dorisgo.fepb.ReleaseReply
-	(*OutcomesRequest)(nil),       // 62: dorisgo.fepb.OutcomesRequest
-	(*Outcome)(nil),               // 63: dorisgo.fepb.Outcome
-	(*OutcomesReply)(nil),         // 64: dorisgo.fepb.OutcomesReply
-	(*WatchCatalogRequest)(nil),   // 65: dorisgo.fepb.WatchCatalogRequest
-	(*CatalogEvent)(nil),          // 66: dorisgo.fepb.CatalogEvent
-	(*CatalogIndexRequest)(nil),   // 67: dorisgo.fepb.CatalogIndexRequest
-	(*CatalogIndexReply)(nil),     // 68: dorisgo.fepb.CatalogIndexReply
-	(*ReadIndexRequest)(nil),      // 69: dorisgo.fepb.ReadIndexRequest
-	(*ReadIndexReply)(nil),        // 70: dorisgo.fepb.ReadIndexReply
-	(*ChangeRequest)(nil),         // 71: dorisgo.fepb.ChangeRequest
-	(*ChangeReply)(nil),           // 72: dorisgo.fepb.ChangeReply
-	(*StateHashRequest)(nil),      // 73: dorisgo.fepb.StateHashRequest
-	(*StateHashReply)(nil),        // 74: dorisgo.fepb.StateHashReply
-	(*GonePartitionsRequest)(nil), // 75: dorisgo.fepb.GonePartitionsRequest
-	(*GonePartitionsReply)(nil),   // 76: dorisgo.fepb.GonePartitionsReply
-	(*GroupTableRequest)(nil),     // 77: dorisgo.fepb.GroupTableRequest
-	(*GroupTableReply)(nil),       // 78: dorisgo.fepb.GroupTableReply
-	(*GoneReplicasRequest)(nil),   // 79: dorisgo.fepb.GoneReplicasRequest
-	(*GoneReplicasReply)(nil),     // 80: dorisgo.fepb.GoneReplicasReply
-	(*WatchHintsRequest)(nil),     // 81: dorisgo.fepb.WatchHintsRequest
-	(*Hints)(nil),                 // 82: dorisgo.fepb.Hints
-	(*ShowRequest)(nil),           // 83: dorisgo.fepb.ShowRequest
-	(*ShowReply)(nil),             // 84: dorisgo.fepb.ShowReply
-	(*Row)(nil),                   // 85: dorisgo.fepb.Row
-	(*ProcessesRequest)(nil),      // 86: dorisgo.fepb.ProcessesRequest
-	(*ProcessesReply)(nil),        // 87: dorisgo.fepb.ProcessesReply
-	(*Process)(nil),               // 88: dorisgo.fepb.Process
-	(*SlowQueriesRequest)(nil),    // 89: dorisgo.fepb.SlowQueriesRequest
-	(*SlowQueriesReply)(nil),      // 90: dorisgo.fepb.SlowQueriesReply
-	(*SlowQuery)(nil),             // 91: dorisgo.fepb.SlowQuery
-	(*KillRequest)(nil),           // 92: dorisgo.fepb.KillRequest
-	(*KillReply)(nil),             // 93: dorisgo.fepb.KillReply
-	(*RedirectRequest)(nil),       // 94: dorisgo.fepb.RedirectRequest
-	(*Header)(nil),                // 95: dorisgo.fepb.Header
-	(*RedirectReply)(nil),         // 96: dorisgo.fepb.RedirectReply
-	nil,                           // 97: dorisgo.fepb.RegisterRequest.DurableEntry
-	nil,                           // 98: dorisgo.fepb.RegisterRequest.PublishedEntry
-	nil,                           // 99: dorisgo.fepb.RegisterReply.ReportedDurableEntry
-	nil,                           // 100: dorisgo.fepb.RegisterReply.ClonedReplicasEntry
-	nil,                           // 101: dorisgo.fepb.HeartbeatRequest.DurableEntry
-	nil,                           // 102: dorisgo.fepb.HeartbeatReply.VisibleEntry
-	nil,                           // 103: dorisgo.fepb.HeartbeatReply.SuspectsEntry
-	nil,                           // 104: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	nil,                           // 105: dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
-	nil,                           // 106: dorisgo.fepb.CatalogEvent.GlobalsEntry
-	nil,                           // 107: dorisgo.fepb.Hints.SpreadEntry
-	nil,                           // 108: dorisgo.fepb.Hints.FlightEntry
-	nil,                           // 109: dorisgo.fepb.Hints.SuspectsEntry
+	(*ReplaceableRequest)(nil),    // 50: dorisgo.fepb.ReplaceableRequest
+	(*ReplaceableReply)(nil),      // 51: dorisgo.fepb.ReplaceableReply
+	(*MayStopRequest)(nil),        // 52: dorisgo.fepb.MayStopRequest
+	(*MayStopReply)(nil),          // 53: dorisgo.fepb.MayStopReply
+	(*ReportLoginRequest)(nil),    // 54: dorisgo.fepb.ReportLoginRequest
+	(*ReportLoginReply)(nil),      // 55: dorisgo.fepb.ReportLoginReply
+	(*AbortRequest)(nil),          // 56: dorisgo.fepb.AbortRequest
+	(*AbortReply)(nil),            // 57: dorisgo.fepb.AbortReply
+	(*FinishTwoPhaseRequest)(nil), // 58: dorisgo.fepb.FinishTwoPhaseRequest
+	(*FinishTwoPhaseReply)(nil),   // 59: dorisgo.fepb.FinishTwoPhaseReply
+	(*TakeOverRequest)(nil),       // 60: dorisgo.fepb.TakeOverRequest
+	(*TakeOverReply)(nil),         // 61: dorisgo.fepb.TakeOverReply
+	(*ReleaseRequest)(nil),        // 62: dorisgo.fepb.ReleaseRequest
+	(*ReleaseReply)(nil),          // 63: dorisgo.fepb.ReleaseReply
+	(*OutcomesRequest)(nil),       // 64: dorisgo.fepb.OutcomesRequest
+	(*Outcome)(nil),               // 65: dorisgo.fepb.Outcome
+	(*OutcomesReply)(nil),         // 66: dorisgo.fepb.OutcomesReply
+	(*WatchCatalogRequest)(nil),   // 67: dorisgo.fepb.WatchCatalogRequest
+	(*CatalogEvent)(nil),          // 68: dorisgo.fepb.CatalogEvent
+	(*CatalogIndexRequest)(nil),   // 69: dorisgo.fepb.CatalogIndexRequest
+	(*CatalogIndexReply)(nil),     // 70: dorisgo.fepb.CatalogIndexReply
+	(*ReadIndexRequest)(nil),      // 71: dorisgo.fepb.ReadIndexRequest
+	(*ReadIndexReply)(nil),        // 72: dorisgo.fepb.ReadIndexReply
+	(*ChangeRequest)(nil),         // 73: dorisgo.fepb.ChangeRequest
+	(*ChangeReply)(nil),           // 74: dorisgo.fepb.ChangeReply
+	(*StateHashRequest)(nil),      // 75: dorisgo.fepb.StateHashRequest
+	(*StateHashReply)(nil),        // 76: dorisgo.fepb.StateHashReply
+	(*GonePartitionsRequest)(nil), // 77: dorisgo.fepb.GonePartitionsRequest
+	(*GonePartitionsReply)(nil),   // 78: dorisgo.fepb.GonePartitionsReply
+	(*GroupTableRequest)(nil),     // 79: dorisgo.fepb.GroupTableRequest
+	(*GroupTableReply)(nil),       // 80: dorisgo.fepb.GroupTableReply
+	(*GoneReplicasRequest)(nil),   // 81: dorisgo.fepb.GoneReplicasRequest
+	(*GoneReplicasReply)(nil),     // 82: dorisgo.fepb.GoneReplicasReply
+	(*WatchHintsRequest)(nil),     // 83: dorisgo.fepb.WatchHintsRequest
+	(*Hints)(nil),                 // 84: dorisgo.fepb.Hints
+	(*ShowRequest)(nil),           // 85: dorisgo.fepb.ShowRequest
+	(*ShowReply)(nil),             // 86: dorisgo.fepb.ShowReply
+	(*Row)(nil),                   // 87: dorisgo.fepb.Row
+	(*ProcessesRequest)(nil),      // 88: dorisgo.fepb.ProcessesRequest
+	(*ProcessesReply)(nil),        // 89: dorisgo.fepb.ProcessesReply
+	(*Process)(nil),               // 90: dorisgo.fepb.Process
+	(*SlowQueriesRequest)(nil),    // 91: dorisgo.fepb.SlowQueriesRequest
+	(*SlowQueriesReply)(nil),      // 92: dorisgo.fepb.SlowQueriesReply
+	(*SlowQuery)(nil),             // 93: dorisgo.fepb.SlowQuery
+	(*KillRequest)(nil),           // 94: dorisgo.fepb.KillRequest
+	(*KillReply)(nil),             // 95: dorisgo.fepb.KillReply
+	(*RedirectRequest)(nil),       // 96: dorisgo.fepb.RedirectRequest
+	(*Header)(nil),                // 97: dorisgo.fepb.Header
+	(*RedirectReply)(nil),         // 98: dorisgo.fepb.RedirectReply
+	nil,                           // 99: dorisgo.fepb.RegisterRequest.DurableEntry
+	nil,                           // 100: dorisgo.fepb.RegisterRequest.PublishedEntry
+	nil,                           // 101: dorisgo.fepb.RegisterReply.ReportedDurableEntry
+	nil,                           // 102: dorisgo.fepb.RegisterReply.ClonedReplicasEntry
+	nil,                           // 103: dorisgo.fepb.HeartbeatRequest.DurableEntry
+	nil,                           // 104: dorisgo.fepb.HeartbeatReply.VisibleEntry
+	nil,                           // 105: dorisgo.fepb.HeartbeatReply.SuspectsEntry
+	nil,                           // 106: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	nil,                           // 107: dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	nil,                           // 108: dorisgo.fepb.CatalogEvent.GlobalsEntry
+	nil,                           // 109: dorisgo.fepb.Hints.SpreadEntry
+	nil,                           // 110: dorisgo.fepb.Hints.FlightEntry
+	nil,                           // 111: dorisgo.fepb.Hints.SuspectsEntry
 }
 var file_fepb_fe_proto_depIdxs = []int32{
 	9,   // 0: dorisgo.fepb.EnsureTableRequest.columns:type_name -> dorisgo.fepb.WantedColumn
@@ -8123,13 +8221,13 @@ var file_fepb_fe_proto_depIdxs = []int32{
 	27,  // 4: dorisgo.fepb.FrontendHealth.sender_notices:type_name -> dorisgo.fepb.SenderNotice
 	20,  // 5: dorisgo.fepb.RegisterRequest.dirs:type_name -> dorisgo.fepb.Dir
 	33,  // 6: dorisgo.fepb.RegisterRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	97,  // 7: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
+	99,  // 7: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
 	22,  // 8: dorisgo.fepb.RegisterRequest.log_mark:type_name -> dorisgo.fepb.LogMark
-	98,  // 9: dorisgo.fepb.RegisterRequest.published:type_name -> dorisgo.fepb.RegisterRequest.PublishedEntry
+	100, // 9: dorisgo.fepb.RegisterRequest.published:type_name -> dorisgo.fepb.RegisterRequest.PublishedEntry
 	14,  // 10: dorisgo.fepb.RegisterRequest.site:type_name -> dorisgo.fepb.Site
-	99,  // 11: dorisgo.fepb.RegisterReply.reported_durable:type_name -> dorisgo.fepb.RegisterReply.ReportedDurableEntry
-	100, // 12: dorisgo.fepb.RegisterReply.cloned_replicas:type_name -> dorisgo.fepb.RegisterReply.ClonedReplicasEntry
-	101, // 13: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
+	101, // 11: dorisgo.fepb.RegisterReply.reported_durable:type_name -> dorisgo.fepb.RegisterReply.ReportedDurableEntry
+	102, // 12: dorisgo.fepb.RegisterReply.cloned_replicas:type_name -> dorisgo.fepb.RegisterReply.ClonedReplicasEntry
+	103, // 13: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
 	33,  // 14: dorisgo.fepb.HeartbeatRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
 	26,  // 15: dorisgo.fepb.HeartbeatRequest.findings:type_name -> dorisgo.fepb.Findings
 	25,  // 16: dorisgo.fepb.HeartbeatRequest.flight:type_name -> dorisgo.fepb.FlightPort
@@ -8142,12 +8240,12 @@ var file_fepb_fe_proto_depIdxs = []int32{
 	27,  // 23: dorisgo.fepb.Findings.sender_notices:type_name -> dorisgo.fepb.SenderNotice
 	3,   // 24: dorisgo.fepb.Failure.kind:type_name -> dorisgo.fepb.Failure.Kind
 	33,  // 25: dorisgo.fepb.OrphanPartition.replicas:type_name -> dorisgo.fepb.ReplicaState
-	102, // 26: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
+	104, // 26: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
 	32,  // 27: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
-	103, // 28: dorisgo.fepb.HeartbeatReply.suspects:type_name -> dorisgo.fepb.HeartbeatReply.SuspectsEntry
+	105, // 28: dorisgo.fepb.HeartbeatReply.suspects:type_name -> dorisgo.fepb.HeartbeatReply.SuspectsEntry
 	19,  // 29: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
 	36,  // 30: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
-	104, // 31: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	106, // 31: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
 	41,  // 32: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
 	19,  // 33: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
 	43,  // 34: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
@@ -8162,89 +8260,91 @@ var file_fepb_fe_proto_depIdxs = []int32{
 	19,  // 43: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
 	0,   // 44: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
 	1,   // 45: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
-	105, // 46: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	107, // 46: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
 	43,  // 47: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	63,  // 48: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
-	106, // 49: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
+	65,  // 48: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
+	108, // 49: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
 	22,  // 50: dorisgo.fepb.CatalogEvent.log_mark:type_name -> dorisgo.fepb.LogMark
 	33,  // 51: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	107, // 52: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
-	108, // 53: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
-	109, // 54: dorisgo.fepb.Hints.suspects:type_name -> dorisgo.fepb.Hints.SuspectsEntry
-	85,  // 55: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
-	88,  // 56: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
-	91,  // 57: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
-	95,  // 58: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
-	95,  // 59: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
+	109, // 52: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
+	110, // 53: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
+	111, // 54: dorisgo.fepb.Hints.suspects:type_name -> dorisgo.fepb.Hints.SuspectsEntry
+	87,  // 55: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
+	90,  // 56: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
+	93,  // 57: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
+	97,  // 58: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
+	97,  // 59: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
 	2,   // 60: dorisgo.fepb.HeartbeatReply.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
 	25,  // 61: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
 	2,   // 62: dorisgo.fepb.Hints.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
 	24,  // 63: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
 	35,  // 64: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
 	44,  // 65: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
-	54,  // 66: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
-	56,  // 67: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
-	58,  // 68: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
-	60,  // 69: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
-	62,  // 70: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
-	75,  // 71: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
-	77,  // 72: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
-	79,  // 73: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
-	65,  // 74: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
-	71,  // 75: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
-	67,  // 76: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
+	56,  // 66: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
+	58,  // 67: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
+	60,  // 68: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
+	62,  // 69: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
+	64,  // 70: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
+	77,  // 71: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
+	79,  // 72: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
+	81,  // 73: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
+	67,  // 74: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
+	73,  // 75: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
+	69,  // 76: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
 	39,  // 77: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
-	69,  // 78: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
+	71,  // 78: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
 	6,   // 79: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
 	8,   // 80: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
 	4,   // 81: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
 	48,  // 82: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
-	52,  // 83: dorisgo.fepb.Frontend.ReportLogin:input_type -> dorisgo.fepb.ReportLoginRequest
-	50,  // 84: dorisgo.fepb.Frontend.MayStop:input_type -> dorisgo.fepb.MayStopRequest
-	73,  // 85: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
-	81,  // 86: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
-	83,  // 87: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
-	86,  // 88: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
-	92,  // 89: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
-	89,  // 90: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
-	94,  // 91: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
-	11,  // 92: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
-	15,  // 93: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
-	17,  // 94: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
-	34,  // 95: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
-	38,  // 96: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
-	46,  // 97: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
-	55,  // 98: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
-	57,  // 99: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
-	59,  // 100: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
-	61,  // 101: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
-	64,  // 102: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
-	76,  // 103: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
-	78,  // 104: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
-	80,  // 105: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
-	66,  // 106: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
-	72,  // 107: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
-	68,  // 108: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
-	40,  // 109: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
-	70,  // 110: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
-	7,   // 111: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
-	10,  // 112: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
-	5,   // 113: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
-	49,  // 114: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
-	53,  // 115: dorisgo.fepb.Frontend.ReportLogin:output_type -> dorisgo.fepb.ReportLoginReply
-	51,  // 116: dorisgo.fepb.Frontend.MayStop:output_type -> dorisgo.fepb.MayStopReply
-	74,  // 117: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
-	82,  // 118: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
-	84,  // 119: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
-	87,  // 120: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
-	93,  // 121: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
-	90,  // 122: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
-	96,  // 123: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
-	12,  // 124: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
-	16,  // 125: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
-	18,  // 126: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
-	95,  // [95:127] is the sub-list for method output_type
-	63,  // [63:95] is the sub-list for method input_type
+	54,  // 83: dorisgo.fepb.Frontend.ReportLogin:input_type -> dorisgo.fepb.ReportLoginRequest
+	52,  // 84: dorisgo.fepb.Frontend.MayStop:input_type -> dorisgo.fepb.MayStopRequest
+	50,  // 85: dorisgo.fepb.Frontend.Replaceable:input_type -> dorisgo.fepb.ReplaceableRequest
+	75,  // 86: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
+	83,  // 87: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
+	85,  // 88: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
+	88,  // 89: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
+	94,  // 90: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
+	91,  // 91: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
+	96,  // 92: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
+	11,  // 93: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
+	15,  // 94: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
+	17,  // 95: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
+	34,  // 96: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
+	38,  // 97: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
+	46,  // 98: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
+	57,  // 99: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
+	59,  // 100: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
+	61,  // 101: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
+	63,  // 102: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
+	66,  // 103: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
+	78,  // 104: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
+	80,  // 105: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
+	82,  // 106: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
+	68,  // 107: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
+	74,  // 108: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
+	70,  // 109: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
+	40,  // 110: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
+	72,  // 111: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
+	7,   // 112: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
+	10,  // 113: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
+	5,   // 114: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
+	49,  // 115: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
+	55,  // 116: dorisgo.fepb.Frontend.ReportLogin:output_type -> dorisgo.fepb.ReportLoginReply
+	53,  // 117: dorisgo.fepb.Frontend.MayStop:output_type -> dorisgo.fepb.MayStopReply
+	51,  // 118: dorisgo.fepb.Frontend.Replaceable:output_type -> dorisgo.fepb.ReplaceableReply
+	76,  // 119: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
+	84,  // 120: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
+	86,  // 121: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
+	89,  // 122: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
+	95,  // 123: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
+	92,  // 124: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
+	98,  // 125: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
+	12,  // 126: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
+	16,  // 127: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
+	18,  // 128: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
+	96,  // [96:129] is the sub-list for method output_type
+	63,  // [63:96] is the sub-list for method input_type
 	63,  // [63:63] is the sub-list for extension type_name
 	63,  // [63:63] is the sub-list for extension extendee
 	0,   // [0:63] is the sub-list for field type_name
@@ -8262,7 +8362,7 @@ func file_fepb_fe_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fepb_fe_proto_rawDesc), len(file_fepb_fe_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   106,
+			NumMessages:   108,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -44,6 +44,7 @@ const (
 	Frontend_CheckToken_FullMethodName     = "/dorisgo.fepb.Frontend/CheckToken"
 	Frontend_ReportLogin_FullMethodName    = "/dorisgo.fepb.Frontend/ReportLogin"
 	Frontend_MayStop_FullMethodName        = "/dorisgo.fepb.Frontend/MayStop"
+	Frontend_Replaceable_FullMethodName    = "/dorisgo.fepb.Frontend/Replaceable"
 	Frontend_StateHash_FullMethodName      = "/dorisgo.fepb.Frontend/StateHash"
 	Frontend_WatchHints_FullMethodName     = "/dorisgo.fepb.Frontend/WatchHints"
 	Frontend_Show_FullMethodName           = "/dorisgo.fepb.Frontend/Show"
@@ -101,6 +102,8 @@ type FrontendClient interface {
 	ReportLogin(ctx context.Context, in *ReportLoginRequest, opts ...grpc.CallOption) (*ReportLoginReply, error)
 	// MayStop asks the leader whether a majority needs a node that an upgrade restarts. Releases up to 0.6.0 lack it.
 	MayStop(ctx context.Context, in *MayStopRequest, opts ...grpc.CallOption) (*MayStopReply, error)
+	// Replaceable asks the leader which replicas of a backend could be cloned from others. Releases up to 0.7.0 lack it.
+	Replaceable(ctx context.Context, in *ReplaceableRequest, opts ...grpc.CallOption) (*ReplaceableReply, error)
 	// StateHash is the hash of any frontend's state after the newest compare_state
 	// command.
 	StateHash(ctx context.Context, in *StateHashRequest, opts ...grpc.CallOption) (*StateHashReply, error)
@@ -355,6 +358,16 @@ func (c *frontendClient) MayStop(ctx context.Context, in *MayStopRequest, opts .
 	return out, nil
 }
 
+func (c *frontendClient) Replaceable(ctx context.Context, in *ReplaceableRequest, opts ...grpc.CallOption) (*ReplaceableReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReplaceableReply)
+	err := c.cc.Invoke(ctx, Frontend_Replaceable_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *frontendClient) StateHash(ctx context.Context, in *StateHashRequest, opts ...grpc.CallOption) (*StateHashReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(StateHashReply)
@@ -482,6 +495,8 @@ type FrontendServer interface {
 	ReportLogin(context.Context, *ReportLoginRequest) (*ReportLoginReply, error)
 	// MayStop asks the leader whether a majority needs a node that an upgrade restarts. Releases up to 0.6.0 lack it.
 	MayStop(context.Context, *MayStopRequest) (*MayStopReply, error)
+	// Replaceable asks the leader which replicas of a backend could be cloned from others. Releases up to 0.7.0 lack it.
+	Replaceable(context.Context, *ReplaceableRequest) (*ReplaceableReply, error)
 	// StateHash is the hash of any frontend's state after the newest compare_state
 	// command.
 	StateHash(context.Context, *StateHashRequest) (*StateHashReply, error)
@@ -572,6 +587,9 @@ func (UnimplementedFrontendServer) ReportLogin(context.Context, *ReportLoginRequ
 }
 func (UnimplementedFrontendServer) MayStop(context.Context, *MayStopRequest) (*MayStopReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method MayStop not implemented")
+}
+func (UnimplementedFrontendServer) Replaceable(context.Context, *ReplaceableRequest) (*ReplaceableReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method Replaceable not implemented")
 }
 func (UnimplementedFrontendServer) StateHash(context.Context, *StateHashRequest) (*StateHashReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method StateHash not implemented")
@@ -1004,6 +1022,24 @@ func _Frontend_MayStop_Handler(srv interface{}, ctx context.Context, dec func(in
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Frontend_Replaceable_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReplaceableRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(FrontendServer).Replaceable(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Frontend_Replaceable_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(FrontendServer).Replaceable(ctx, req.(*ReplaceableRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Frontend_StateHash_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(StateHashRequest)
 	if err := dec(in); err != nil {
@@ -1213,6 +1249,10 @@ var Frontend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "MayStop",
 			Handler:    _Frontend_MayStop_Handler,
+		},
+		{
+			MethodName: "Replaceable",
+			Handler:    _Frontend_Replaceable_Handler,
 		},
 		{
 			MethodName: "StateHash",

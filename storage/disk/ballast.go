@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"dorisgo/storage/mend"
 )
 
 // A root keeps a ballast file: space that no one uses. The floor of free space
@@ -55,11 +57,11 @@ func (r *Root) openBallast() error {
 		return fmt.Errorf("cannot get its free space: %w", err)
 	}
 	have, err := r.ballastSize()
-	if err != nil {
+	if err != nil && !mend.IOError(err) {
 		return err
 	}
 	if have == 0 {
-		return r.removeBallast() // its making was cut off
+		return r.removeBallast() // its making was cut off, or it has a bad sector
 	}
 	r.ballast.held.Store(have)
 	if int64(min(usage.AvailBytes, 1<<62)) < r.lowWater() {

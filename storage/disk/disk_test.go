@@ -147,3 +147,17 @@ func TestChangesInMemoryStopAtAnError(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestOnlyAReadErrorThatKeepsComingLasts(t *testing.T) {
+	now := time.Now()
+	r := &Root{Log: slog.New(slog.DiscardHandler), opts: Options{Now: func() time.Time { return now }}}
+	for i, step := range []struct {
+		after   time.Duration
+		lasting bool
+	}{{0, false}, {30 * time.Minute, false}, {25 * time.Second, false}, {25 * time.Second, false}, {25 * time.Second, true}, {time.Minute, false}} {
+		now = now.Add(step.after)
+		if r.NoteReadError("1.keys") != step.lasting {
+			t.Errorf("error %d lasts: %t", i, !step.lasting)
+		}
+	}
+}

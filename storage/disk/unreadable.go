@@ -15,7 +15,7 @@ import (
 // until the operator accepts the loss, or until it has lasted and other backends have all of the root's tablets.
 
 const (
-	// badSectorAfter is how long a table must stay unreadable before the root may give up that part.
+	// badSectorAfter is how long a file must stay unreadable before the root may give up that part.
 	badSectorAfter = time.Minute
 	// readErrorLasts is how long a read error is reported after it was last seen.
 	readErrorLasts = 10 * time.Minute
@@ -29,18 +29,20 @@ type readError struct {
 }
 
 // NoteReadError has Info report that the read of a file has failed with EIO. A table of Pebble takes precedence over other files.
-func (r *Root) NoteReadError(path string) {
+// It reports whether the file has failed again and again for so long that it must have a bad sector.
+func (r *Root) NoteReadError(path string) (lasting bool) {
 	now, old := r.opts.Now(), r.unreadable.Load()
 	next := &readError{path, fmt.Errorf("cannot read %s: %w", path, syscall.EIO), now, now}
 	switch {
-	case old != nil && old.path == path:
+	case old != nil && old.path == path && now.Sub(old.last) < badSectorAfter/2:
 		next.since = old.since
-	case old != nil && isTable(old.path):
-		return
+	case old != nil && old.path != path && isTable(old.path):
+		return false
 	default:
 		r.Log.Error("a file cannot be read: check the disk", "root", r.Path, "err", next.err)
 	}
 	r.unreadable.Store(next)
+	return now.Sub(next.since) >= badSectorAfter
 }
 
 // NoteRead takes back NoteReadError for a file that has been read whole.
@@ -65,7 +67,7 @@ func (r *Root) RecheckUnreadable(replaceable func() bool) error {
 		return nil
 	}
 	err := r.scrubTable(e.path)
-	if !mend.IOError(err) || r.opts.Now().Sub(e.since) < badSectorAfter || !replaceable() {
+	if !mend.IOError(err) || !r.NoteReadError(e.path) || !replaceable() {
 		return err
 	}
 	r.mendMu.Lock()

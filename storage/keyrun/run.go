@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/google/uuid"
@@ -37,8 +36,6 @@ type Run struct {
 	// merging is guarded by Set.mu.
 	merging   bool
 	corrected atomic.Bool
-	// failedAt is the first of the recent I/O errors of its file, or nil.
-	failedAt atomic.Pointer[time.Time]
 	// image is all of an inline run.
 	root, image slot
 
@@ -135,20 +132,6 @@ func (r *Run) name() string {
 
 // FileName is that of a run in its tablet's directory.
 func FileName(id rowset.ID) string { return uuid.UUID(id).String() + ".keys" }
-
-// An I/O error counts as damage if the file had another one this long ago, but no longer than errorsRecent.
-const badSectorAfter, errorsRecent = time.Minute, time.Hour
-
-// staysUnreadable notes an I/O error, and reports whether it is more than a disk that fails for a moment.
-// Damage costs the whole index, and a rebuilt one may forget deleted keys.
-func (r *Run) staysUnreadable() bool {
-	r.set.Disk.NoteReadError(r.id)
-	if first := r.failedAt.Load(); first != nil && time.Since(*first) < errorsRecent {
-		return time.Since(*first) >= badSectorAfter
-	}
-	r.failedAt.Store(new(time.Now()))
-	return false
-}
 
 func (r *Run) damaged(how string) error {
 	err := fmt.Errorf("%w: %s is %s", ErrDamaged, r.name(), how)

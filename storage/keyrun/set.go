@@ -27,8 +27,9 @@ type Disk interface {
 	SyncDir() error
 	Open(rowset.ID) (vfs.File, error)
 	Remove(rowset.ID)
-	// NoteReadError reports that the disk cannot read a file.
-	NoteReadError(rowset.ID)
+	// NoteReadError is told of an I/O error, and reports whether the file has kept failing. Only that counts
+	// as damage, which costs the whole index: a rebuilt one may forget deleted keys.
+	NoteReadError(rowset.ID) (lasting bool)
 	// AfterDurable calls a function once all batches so far are durable.
 	AfterDurable(func())
 }

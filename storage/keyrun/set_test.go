@@ -12,7 +12,6 @@ import (
 	"syscall"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -245,7 +244,7 @@ func TestPurgeWaitsForReaders(t *testing.T) {
 }
 
 // A disk that fails for a moment must not cost the index.
-func TestOnlyALastingReadErrorIsDamage(t *testing.T) {
+func TestAPassingReadErrorIsNoDamage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, fails := inMemory(), false
 		dir.FS = errorfs.Wrap(dir.FS, errorfs.InjectorFunc(func(op errorfs.Op) error {
@@ -258,14 +257,8 @@ func TestOnlyALastingReadErrorIsDamage(t *testing.T) {
 		r.publish(entry(2, 0), sortedKeys("%d", 3000, func(i int) int { return i })...)
 		l := r.Pin()
 		fails = true
-		for _, step := range []struct {
-			after  time.Duration
-			damage bool
-		}{{0, false}, {30 * time.Second, false}, {2 * time.Hour, false}, {time.Minute, true}} {
-			time.Sleep(step.after)
-			if err := l.Each(func([]byte, keyrun.Entry, int64) error { return nil }); err == nil || (r.Damage() != nil) != step.damage {
-				t.Errorf("%s later: %v, and the damage is %v", step.after, err, r.Damage())
-			}
+		if err := l.Each(func([]byte, keyrun.Entry, int64) error { return nil }); !errors.Is(err, syscall.EIO) || r.Damage() != nil {
+			t.Errorf("%v, and the damage is %v", err, r.Damage())
 		}
 	})
 }

@@ -157,7 +157,7 @@ func (f runFiles) Open(id rowset.ID) (vfs.File, error) { return f.t.Root.FS.Open
 func (f runFiles) Remove(id rowset.ID) { f.t.Root.Unlink(f.path(id)) }
 
 // NoteReadError implements keyrun.Disk.
-func (f runFiles) NoteReadError(id rowset.ID) { f.t.Root.NoteReadError(f.path(id)) }
+func (f runFiles) NoteReadError(id rowset.ID) bool { return f.t.Root.NoteReadError(f.path(id)) }
 
 // AfterDurable implements keyrun.Disk.
 func (f runFiles) AfterDurable(fn func()) { f.t.Root.AfterDurable(fn) }

@@ -44,7 +44,7 @@ func (d RunDir) Open(id rowset.ID) (vfs.File, error) { return d.FS.Open(d.file(i
 func (d RunDir) Remove(id rowset.ID) { _ = d.FS.Remove(d.file(id)) }
 
 // NoteReadError implements keyrun.Disk.
-func (RunDir) NoteReadError(rowset.ID) {}
+func (RunDir) NoteReadError(rowset.ID) bool { return false }
 
 // AfterDurable implements keyrun.Disk.
 func (RunDir) AfterDurable(fn func()) { fn() }
