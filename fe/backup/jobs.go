@@ -216,4 +216,3 @@ func (j *Jobs) call(be *meta.Backend, f func(bepb.BackendClient) error) error {
 	}
 	return nil
 }
-
