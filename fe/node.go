@@ -293,7 +293,7 @@ func (n *Node) wire(members *member.Members) {
 	cfg := n.cfg
 	n.Backends = backends.New(cfg.Pool)
 	n.Reports = reports.New(n.Raft)
-	n.Reports.Router = &n.router
+	n.Reports.MayRunJob = func(b *meta.Backend) bool { return n.router.Health().MayRunJob(b) }
 	n.doris = newDorisMetrics(n)
 	n.steps = newSteps(n.doris.logWrites)
 	n.txns = txnmgr.New(txnmgr.Config{

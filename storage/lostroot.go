@@ -66,8 +66,7 @@ func (e *Engine) runRoots(ctx context.Context) error {
 // here: they are reported with a hole at version 2 and are rebuilt, for a
 // clone, on another root. The other roots note it first, with how far each
 // partition was published on it, so that what it claims is judged when it comes
-// back (rejoinRoots). What it had is not touched.
-// Its partitions first wait for it: see awaitedRoot.
+// back (rejoinRoots). What it had is not touched. Its partitions first wait for it: see awaitedRoot.
 func (e *Engine) abandonRoot(ctx context.Context, r *disk.Root) error {
 	parts := e.partitionsSorted()
 	note := record.Lost{AtMs: e.opts.Now().UnixMilli()}
@@ -105,7 +104,7 @@ func (e *Engine) abandonRoot(ctx context.Context, r *disk.Root) error {
 
 // awaitedRoot is a failed root with a part of a partition.
 //
-// Going on without it means that its tablets are made anew, and that the frontends forget the publishes which it may
+// Going on without it means that its tablets are created again, and that the frontends forget the publishes which it may
 // have lost. That is safe only if another backend has those tablets complete. If they have one replica, or the disks
 // of all replicas have failed together, the root is all there is. So the partition waits until the leader has said that
 // it need not, and if the root is back before that, it continues as after a crash.

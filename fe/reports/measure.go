@@ -77,7 +77,7 @@ func smaller(a, b *bepb.MeasureTabletReply) *bepb.MeasureTabletReply {
 func (s *Store) askReplica(ctx context.Context, via Measurer, backend int64, r *bepb.MeasureTabletRequest) (*bepb.MeasureTabletReply, error) {
 	var be *meta.Backend
 	s.node.View(func(st *meta.State) { be = st.Backend(backend) })
-	if !s.Router.Health().MayRunJob(be) {
+	if !s.MayRunJob(be) {
 		return nil, fmt.Errorf("backend %d is not alive, or is unhealthy", backend)
 	}
 	ctx, cancel := context.WithTimeout(ctx, shrinkTimeout)

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"dorisgo/meta"
-	"dorisgo/router"
 	"dorisgo/rpc/fepb"
 )
 
@@ -22,8 +21,8 @@ type Node interface {
 
 // Store has the newest reports. It is safe for concurrent use.
 type Store struct {
-	// Router knows the unhealthy backends. It may be set before the first call.
-	Router *router.Router
+	// MayRunJob is that of router.Health. It may be replaced before the first call.
+	MayRunJob func(*meta.Backend) bool
 
 	node Node
 	// mu may be taken inside a View, but not the other way round.
@@ -41,7 +40,10 @@ const minSweep = 1024
 
 // New returns an empty Store.
 func New(node Node) *Store {
-	return &Store{node: node, beats: map[int64]Beat{}, replicas: map[replicaKey]*fepb.ReplicaState{}, sweepAt: minSweep}
+	return &Store{
+		MayRunJob: func(b *meta.Backend) bool { return b != nil && b.Alive },
+		node:      node, beats: map[int64]Beat{}, replicas: map[replicaKey]*fepb.ReplicaState{}, sweepAt: minSweep,
+	}
 }
 
 // Beat is the newest heartbeat of a BE, on the leader.

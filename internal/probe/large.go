@@ -12,7 +12,8 @@ const (
 	// A large question is asked this often, and has this long.
 	largeEvery, largeTimeout = 4 * time.Second, 3 * time.Second
 	// It fills an Ethernet packet, and every jumboEvery times a jumbo frame.
-	packetBytes, jumboBytes, jumboEvery = 2 << 10, 10 << 10, 5
+	packetBytes, jumboBytes = 2 << 10, 10 << 10
+	jumboEvery              = 5
 )
 
 // padding is random, since links between zones are compressed.
@@ -55,7 +56,8 @@ func (s *Prober[K, A]) pollLarge(ctx context.Context, target K, p *tracker[A]) {
 		return
 	}
 	size := packetBytes
-	if l.asked++; p.Narrow || l.asked%jumboEvery == 1 {
+	l.asked++
+	if p.Narrow || l.asked%jumboEvery == 1 {
 		size = jumboBytes
 	}
 	pending := make(chan error, 1)

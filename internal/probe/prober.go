@@ -123,7 +123,8 @@ func (s *Prober[K, A]) listen(p *tracker[A]) {
 				p.large.answers++
 			}
 		}
-		if p.Narrow = p.Narrow && p.connected; p.connected && !p.Narrow {
+		p.Narrow = p.Narrow && p.connected
+		if p.connected && !p.Narrow {
 			p.Quiet = 0
 		}
 	default:
