@@ -136,7 +136,8 @@ var features = []*feature{
 	{name: "rewriting schema change", percent: 40, every: 15 * time.Second, act: func(_ context.Context, a actor) {
 		a.run("ALTER TABLE $table DISTRIBUTED BY HASH(k, part) BUCKETS %d", 1+a.rng.IntN(3))
 	}},
-	{name: "recycle bin", percent: 20, every: 15 * time.Second, trace: `RECOVER TABLE $table: ok`,
+	// A RESTORE while the table is in the bin creates a second table of its name, and the first one then expires as it should.
+	{name: "recycle bin", percent: 25, excludes: []string{"RESTORE"}, every: 15 * time.Second, trace: `RECOVER TABLE $table: ok`,
 		define: func(d *drawnTable, _ *rand.Rand) { d.chores = append(d.chores, "RECOVER TABLE $table") },
 		act: func(ctx context.Context, a actor) {
 			a.run("DROP TABLE $table")
