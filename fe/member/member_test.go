@@ -692,6 +692,9 @@ func TestOneFrontendMoves(t *testing.T) {
 		f.name = "elsewhere"
 		w.put(f)
 		f.start()
-		w.until("the leader reaches it", func() bool { return f.node.Leader() != "" })
+		// The test's raft transport goes by id, so ask where the real one would dial.
+		w.until("the others know its address", func() bool {
+			return fes[0].Find(f.id)[0] == "elsewhere:2" && fes[1].Find(f.id)[0] == "elsewhere:2"
+		})
 	})
 }

@@ -81,11 +81,11 @@ type Members struct {
 	begun time.Time
 	// admitted is closed once Admit has let this frontend take part.
 	admitted chan struct{}
-	// reached says that a leader has been heard since the start. Only Run uses it.
-	reached bool
 
 	mu   sync.Mutex
 	seen map[string]*Seen
+	// moved has the addresses of frontends that called from elsewhere than the metadata say, by id.
+	moved map[string]string
 	// other is where another process with this one's id answered at the last poll.
 	other string
 	// waits is what Enter waits for.
@@ -105,7 +105,7 @@ func New(cfg Config) *Members {
 	if cfg.Resolve == nil {
 		cfg.Resolve = net.DefaultResolver.LookupHost
 	}
-	return &Members{cfg: cfg, begun: time.Now(), admitted: make(chan struct{}), seen: map[string]*Seen{}}
+	return &Members{cfg: cfg, begun: time.Now(), admitted: make(chan struct{}), seen: map[string]*Seen{}, moved: map[string]string{}}
 }
 
 // Admit refuses to take part in raft with a directory that was put back to an older copy
@@ -159,19 +159,14 @@ func (m *Members) Run(ctx context.Context) error {
 		dropped := m.dropped(m.cfg.Node.ID())
 		if !dropped {
 			found, _ := m.poll(ctx)
-			var members []*Seen
 			for _, s := range found {
 				if s.ClusterId != m.cfg.Node.Membership().Cluster {
 					continue
 				}
-				members = append(members, s)
 				dropped = dropped || s.Dropped
 				if s.BootEpoch > m.cfg.Node.BootEpoch() {
 					return doriserr.New(doriserr.Conflict, "another process has started as this frontend, in boot epoch %d after %d: this one must stop", s.BootEpoch, m.cfg.Node.BootEpoch())
 				}
-			}
-			if !dropped {
-				m.announce(ctx, members)
 			}
 		}
 		if dropped {
@@ -179,24 +174,6 @@ func (m *Members) Run(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// announce gives the leader the address of a frontend that it has not reached since its start. The frontend
-// may have moved, and could not register the new address without first catching up.
-func (m *Members) announce(ctx context.Context, members []*Seen) {
-	node := m.cfg.Node
-	select {
-	case <-m.admitted:
-	default:
-		return
-	}
-	m.reached = m.reached || node.Leader() != ""
-	hasLeader := slices.ContainsFunc(members, func(s *Seen) bool { return s.LeaderAddr != "" })
-	if is := node.Membership(); is.Member && !m.reached && hasLeader && time.Since(m.begun) >= aliveFor {
-		if _, err := m.join(ctx, is.Cluster, members, nil); err != nil {
-			m.cfg.Logger.Warn("cannot give the leader this frontend's address", "err", err)
-		}
-	}
 }
 
 // twin is where another process answered with this one's id, empty if none did.
@@ -372,7 +349,22 @@ func (m *Members) known() (addrs []string) {
 		more, _ := m.cfg.Heard()
 		addrs = append(addrs, more...)
 	}
-	return addrs
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.AppendSeq(addrs, maps.Values(m.moved))
+}
+
+// calledFrom notes the address that a frontend gave, if it is not the recorded one, so that the next poll asks there.
+func (m *Members) calledFrom(f *meta.Frontend, addr string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	switch addr {
+	case "":
+	case f.RPCAddr:
+		delete(m.moved, f.ID)
+	default:
+		m.moved[f.ID] = addr
+	}
 }
 
 func (m *Members) status(ctx context.Context, addr string) (*Seen, error) {
@@ -380,7 +372,13 @@ func (m *Members) status(ctx context.Context, addr string) (*Seen, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := c.Status(ctx, &fepb.StatusRequest{ServerId: m.cfg.Node.ID()})
+	request := &fepb.StatusRequest{ServerId: m.cfg.Node.ID()}
+	select {
+	case <-m.admitted: // until then, it may be a copy of a frontend that runs elsewhere
+		request.RpcAddr = m.cfg.Self.RPCAddr
+	default:
+	}
+	r, err := c.Status(ctx, request)
 	if err != nil {
 		return nil, doriserr.FromStatus(err)
 	}

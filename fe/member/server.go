@@ -25,11 +25,12 @@ func (s *Server) Status(_ context.Context, r *fepb.StatusRequest) (*fepb.StatusR
 	reply := s.m.self()
 	reply.ClusterId, reply.Founder, reply.Member, reply.Expected = is.Cluster, is.Founder, is.Member, int32(cfg.Expected)
 	reply.Leader, reply.LeaderAddr, reply.Term, reply.Dropped = cfg.Node.Leader(), s.m.LeaderAddr(), cfg.Node.Term(), s.m.dropped(r.ServerId)
-	cfg.Node.View(func(st *meta.State) {
-		if f := st.Frontend(r.ServerId); f != nil {
-			reply.BootEpoch = f.BootEpoch
-		}
-	})
+	var recorded *meta.Frontend
+	cfg.Node.View(func(st *meta.State) { recorded = st.Frontend(r.ServerId) })
+	if recorded != nil {
+		reply.BootEpoch = recorded.BootEpoch
+		s.m.calledFrom(recorded, r.RpcAddr)
+	}
 	if r.ServerId != cfg.Node.ID() {
 		caller, _ := s.m.Seen(r.ServerId)
 		reply.CallerTerm, reply.CallerApplied = caller.Term, caller.Applied

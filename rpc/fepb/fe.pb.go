@@ -758,7 +758,9 @@ type StatusRequest struct {
 	// The caller's, for a frontend that cannot dial it.
 	Health *FrontendHealth `protobuf:"bytes,2,opt,name=health,proto3" json:"health,omitempty"`
 	// Ignored. It shows that full packets arrive.
-	Padding       []byte `protobuf:"bytes,3,opt,name=padding,proto3" json:"padding,omitempty"`
+	Padding []byte `protobuf:"bytes,3,opt,name=padding,proto3" json:"padding,omitempty"`
+	// Where the caller takes calls. One that has moved cannot record its new address until the leader reaches it.
+	RpcAddr       string `protobuf:"bytes,4,opt,name=rpc_addr,json=rpcAddr,proto3" json:"rpc_addr,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -812,6 +814,13 @@ func (x *StatusRequest) GetPadding() []byte {
 		return x.Padding
 	}
 	return nil
+}
+
+func (x *StatusRequest) GetRpcAddr() string {
+	if x != nil {
+		return x.RpcAddr
+	}
+	return ""
 }
 
 type StatusReply struct {
@@ -7386,11 +7395,12 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x18\n" +
 	"\arefusal\x18\x02 \x01(\tR\arefusal\x12\x1f\n" +
 	"\vmax_columns\x18\x03 \x01(\x05R\n" +
-	"maxColumns\"|\n" +
+	"maxColumns\"\x97\x01\n" +
 	"\rStatusRequest\x12\x1b\n" +
 	"\tserver_id\x18\x01 \x01(\tR\bserverId\x124\n" +
 	"\x06health\x18\x02 \x01(\v2\x1c.dorisgo.fepb.FrontendHealthR\x06health\x12\x18\n" +
-	"\apadding\x18\x03 \x01(\fR\apadding\"\xd5\x04\n" +
+	"\apadding\x18\x03 \x01(\fR\apadding\x12\x19\n" +
+	"\brpc_addr\x18\x04 \x01(\tR\arpcAddr\"\xd5\x04\n" +
 	"\vStatusReply\x12\x1b\n" +
 	"\tserver_id\x18\x01 \x01(\tR\bserverId\x12\x1d\n" +
 	"\n" +
