@@ -689,6 +689,9 @@ func TestOneFrontendMoves(t *testing.T) {
 		if err := os.Rename(filepath.Join(w.dir, f.name), filepath.Join(w.dir, "elsewhere")); err != nil {
 			t.Fatal(err)
 		}
+		w.mu.Lock()
+		delete(w.all, f.name)
+		w.mu.Unlock()
 		f.name = "elsewhere"
 		w.put(f)
 		f.start()
