@@ -242,7 +242,9 @@ func (m *Monitor) measure(links map[peer.Node]probe.Reading[*fepb.FrontendHealth
 	for to, r := range links {
 		if r.Silent {
 			own.Unreached = append(own.Unreached, to.UUID)
-			if last, ok := m.heard.Load(to.UUID); ok && time.Since(last.(report).at) < silentPolls*pollInterval {
+			if r.Narrow { // its small answers still arrive, and may show a successor
+				s.others[to.UUID] = r.Answer
+			} else if last, ok := m.heard.Load(to.UUID); ok && time.Since(last.(report).at) < silentPolls*pollInterval {
 				s.others[to.UUID] = last.(report).health
 			}
 			continue
