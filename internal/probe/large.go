@@ -46,9 +46,9 @@ func (s *Prober[K, A]) pollLarge(ctx context.Context, target K, p *tracker[A]) {
 	case err := <-l.pending:
 		l.pending = nil
 		if err == nil {
-			p.Narrow = false
+			p.Narrow, p.wasNarrow = false, false
 		} else if errors.Is(err, context.DeadlineExceeded) && l.answers >= 2 && !p.Narrow {
-			p.Narrow, p.Quiet = true, l.polls
+			p.Narrow, p.wasNarrow, p.Quiet = true, true, l.polls
 		}
 	default:
 	}

@@ -67,6 +67,8 @@ type tracker[A any] struct {
 	connected bool
 	samples   []sample
 	large     largeTracker
+	// wasNarrow lasts until a large question is answered. A new connection proves nothing about the link.
+	wasNarrow bool
 }
 
 type answer[A any] struct {
@@ -123,7 +125,7 @@ func (s *Prober[K, A]) listen(p *tracker[A]) {
 				p.large.answers++
 			}
 		}
-		p.Narrow = p.Narrow && p.connected
+		p.Narrow = p.wasNarrow && p.connected
 		if p.connected && !p.Narrow {
 			p.Quiet = 0
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -139,8 +140,11 @@ func TestNarrow(t *testing.T) {
 		// limit is the first size that does not pass while the fault lasts.
 		limit  int
 		within time.Duration
+		// breaks is when the connection of the small questions breaks once.
+		breaks time.Duration
 	}{
-		"cut": {0, 0}, "a small MTU": {1400, 9 * time.Second}, "no jumbo frames": {9000, 25 * time.Second},
+		"cut": {0, 0, 0}, "a small MTU": {1400, 9 * time.Second, 0}, "no jumbo frames": {9000, 25 * time.Second, 0},
+		"a new connection": {1400, 9 * time.Second, 20 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			begin := time.Now().Add(10 * time.Second)
@@ -151,13 +155,19 @@ func TestNarrow(t *testing.T) {
 				}
 				return ctx.Err()
 			}
-			p := Prober[int, bool]{MinPolls: 4, MaxPolls: 16, AskLarge: send, Ask: func(ctx context.Context, to int) (bool, error) { return true, send(ctx, to, nil) }}
+			p := Prober[int, bool]{MinPolls: 4, MaxPolls: 16, AskLarge: send, Ask: func(ctx context.Context, to int) (bool, error) {
+				if c.breaks > 0 && time.Since(begin) == c.breaks {
+					return false, io.EOF
+				}
+				return true, send(ctx, to, nil)
+			}}
 			defer p.Wait()
 			for ; time.Since(end) < 30*time.Second; time.Sleep(250 * time.Millisecond) {
 				r := p.Poll(t.Context(), []int{1})[1]
 				must := c.within > 0 && time.Since(begin) > c.within && time.Now().Before(end)
 				mustNot := time.Now().Before(begin) || time.Since(end) > 6*time.Second
-				if must && !(r.Narrow && r.Silent) || mustNot && (r.Narrow || r.Silent) || c.within == 0 && r.Narrow {
+				reconnects := c.breaks > 0 && time.Since(begin) == c.breaks+250*time.Millisecond
+				if must && !(r.Silent && (r.Narrow || reconnects)) || mustNot && (r.Narrow || r.Silent) || c.within == 0 && r.Narrow {
 					t.Fatalf("%s, %s after the fault began: %+v", name, time.Since(begin), r)
 				}
 			}
