@@ -193,10 +193,20 @@ func failCall(t *testing.T, base *vfs.MemFS, roots, n int, again func(first, op 
 	p := picture{promises: promises{written: []int64{1, 2, 3}, durable: 4}}
 	p.stumble(t, flakyOptions(d.fs(), roots))
 	d.fail(nil)
-	e := open(t, flakyOptions(d.fs(), roots))
+	var left *vfs.MemFS
+	cut := sync.OnceFunc(func() {
+		noError(t, fsutil.SyncDir(d.mem, "/r1/meta")) // a journal commits removals by itself
+		left = d.cutPower(t)
+	})
+	e := open(t, flakyOptions(errorfs.Wrap(d.fs(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+		// A new MANIFEST would hide that the start has built on a part of the old one that is not durable.
+		if op.Kind == errorfs.OpCreate && strings.HasPrefix(op.Path, "/r1/meta/MANIFEST") && strings.HasPrefix(first.Path, "/r1/meta/MANIFEST") {
+			cut()
+		}
+		return nil
+	})), roots))
 	synctest.Wait()
-	noError(t, fsutil.SyncDir(d.mem, "/r1/meta")) // a journal commits removals by itself
-	left := d.cutPower(t)
+	cut()
 	repaired := slices.ContainsFunc(e.Roots(), func(r storage.RootInfo) bool { return r.Repaired })
 	closeEngine(t, e)
 	o := flakyOptions(left, roots)
