@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -25,8 +26,9 @@ import (
 // flakyDisk fails the calls that fails picks with EIO. As on Linux, what a failed fsync should have
 // written stays readable, but a power cut loses it unless it is written again.
 type flakyDisk struct {
-	mem  *vfs.MemFS
-	gate sync.RWMutex
+	mem   *vfs.MemFS
+	gate  sync.RWMutex
+	calls atomic.Int64
 
 	mu    sync.Mutex
 	fails func(errorfs.Op) bool
@@ -55,6 +57,9 @@ func (d *flakyDisk) durable() *vfs.MemFS {
 }
 
 func (d *flakyDisk) before(op errorfs.Op) error {
+	if d.calls.Add(1) > 20_000 {
+		select {} // an endless retry would hang the test; synctest reports a deadlock at once
+	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.fails == nil || !d.fails(op) {
@@ -201,6 +206,7 @@ func failCall(t *testing.T, base *vfs.MemFS, roots, n int, again func(first, op 
 	e := open(t, flakyOptions(errorfs.Wrap(d.fs(), errorfs.InjectorFunc(func(op errorfs.Op) error {
 		// A new MANIFEST would hide that the start has built on a part of the old one that is not durable.
 		if op.Kind == errorfs.OpCreate && strings.HasPrefix(op.Path, "/r1/meta/MANIFEST") && strings.HasPrefix(first.Path, "/r1/meta/MANIFEST") {
+			time.Sleep(time.Second) // for the removal of obsolete tables
 			cut()
 		}
 		return nil
