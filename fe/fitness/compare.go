@@ -93,6 +93,11 @@ func delay(h *fepb.FrontendHealth) time.Duration {
 	return micros(max(h.DiskUs, h.BackendDelayUs, h.FrontendDelayUs))
 }
 
+// servingDelay is what a statement waits for the metadata: an entry crosses the link, and is then synced.
+func servingDelay(h *fepb.FrontendHealth) time.Duration {
+	return micros(h.DiskUs + max(h.BackendDelayUs, h.FrontendDelayUs))
+}
+
 // eligible reports whether a frontend could lead, and has run for long enough to know its delays.
 func eligible(h *fepb.FrontendHealth) bool { return h.GetCanLead() && h.DiskUs > 0 }
 
@@ -140,7 +145,7 @@ func (l layout) asServer(own, other *fepb.FrontendHealth) string {
 		return "has a disk that hangs"
 	case tablets > 0:
 		return "reaches too few backends"
-	case delay(own) >= tooSlow && probe.Slow(delay(own), delay(other)) && l.compareCoverage(other.Mutual, own.Mutual) >= 0:
+	case servingDelay(own) >= tooSlow && probe.Slow(delay(own), delay(other)) && l.compareCoverage(other.Mutual, own.Mutual) >= 0:
 		return "has a disk or links that are too slow"
 	}
 	return ""

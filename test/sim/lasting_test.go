@@ -63,7 +63,14 @@ func (c *cluster) roles() map[string][]*node {
 
 // lastingCases begin a fault. Their names are the sick node's role, the role at the other end of its links, and the fault.
 func lastingCases() map[string]func(*cluster) {
-	cases := map[string]func(*cluster){"nobody/sound": func(*cluster) {}}
+	cases := map[string]func(*cluster){
+		"nobody/sound": func(*cluster) {},
+		"follower-to-all/slow-with-its-disk": func(c *cluster) {
+			sick := c.roles()["follower"][0]
+			linkFaults[len(linkFaults)-1].between(c, sick, c.nodes())
+			c.slowDisk(sick, slowness)
+		},
+	}
 	for sick, ends := range map[string][]string{
 		"backend":  {"backends", "frontends", "all", "peer", "leader", "follower"},
 		"leader":   {"backends", "frontends", "follower"},
