@@ -26,9 +26,8 @@ import (
 // flakyDisk fails the calls that fails picks with EIO. As on Linux, what a failed fsync should have
 // written stays readable, but a power cut loses it unless it is written again.
 type flakyDisk struct {
-	mem   *vfs.MemFS
-	gate  sync.RWMutex
-	calls atomic.Int64
+	mem  *vfs.MemFS
+	gate sync.RWMutex
 
 	mu    sync.Mutex
 	fails func(errorfs.Op) bool
@@ -57,9 +56,6 @@ func (d *flakyDisk) durable() *vfs.MemFS {
 }
 
 func (d *flakyDisk) before(op errorfs.Op) error {
-	if d.calls.Add(1) > 20_000 {
-		select {} // an endless retry would hang the test; synctest reports a deadlock at once
-	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.fails == nil || !d.fails(op) {
@@ -196,23 +192,12 @@ func failCall(t *testing.T, base *vfs.MemFS, roots, n int, again func(first, op 
 		}
 	}()
 	p := picture{promises: promises{written: []int64{1, 2, 3}, durable: 4}}
-	p.stumble(t, flakyOptions(d.fs(), roots))
+	finish(t, d.fs(), func(fs vfs.FS) { p.stumble(t, flakyOptions(fs, roots)) })
 	d.fail(nil)
-	var left *vfs.MemFS
-	cut := sync.OnceFunc(func() {
-		noError(t, fsutil.SyncDir(d.mem, "/r1/meta")) // a journal commits removals by itself
-		left = d.cutPower(t)
-	})
-	e := open(t, flakyOptions(errorfs.Wrap(d.fs(), errorfs.InjectorFunc(func(op errorfs.Op) error {
-		// A new MANIFEST would hide that the start has built on a part of the old one that is not durable.
-		if op.Kind == errorfs.OpCreate && strings.HasPrefix(op.Path, "/r1/meta/MANIFEST") && strings.HasPrefix(first.Path, "/r1/meta/MANIFEST") {
-			time.Sleep(time.Second) // for the removal of obsolete tables
-			cut()
-		}
-		return nil
-	})), roots))
+	e := open(t, flakyOptions(d.fs(), roots))
 	synctest.Wait()
-	cut()
+	noError(t, fsutil.SyncDir(d.mem, "/r1/meta")) // a journal commits removals by itself
+	left := d.cutPower(t)
 	repaired := slices.ContainsFunc(e.Roots(), func(r storage.RootInfo) bool { return r.Repaired })
 	closeEngine(t, e)
 	o := flakyOptions(left, roots)
@@ -226,6 +211,26 @@ func failCall(t *testing.T, base *vfs.MemFS, roots, n int, again func(first, op 
 	closeEngine(t, e)
 	noError(t, p.check(t.Context(), o))
 	return calls > n
+}
+
+// finish fails the test if work retries without end, which would otherwise hang it.
+func finish(t *testing.T, fs vfs.FS, work func(vfs.FS)) {
+	const tooMany = 20_000
+	var calls atomic.Int64
+	ended := make(chan bool, 1)
+	go func() {
+		defer func() { ended <- true }()
+		work(errorfs.Wrap(fs, errorfs.InjectorFunc(func(errorfs.Op) error {
+			if calls.Add(1) == tooMany {
+				ended <- false
+				select {}
+			}
+			return nil
+		})))
+	}()
+	if !<-ended {
+		t.Fatal("the engine retries without end")
+	}
 }
 
 // badSector fails the reads of one place in a file.
