@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -18,16 +19,21 @@ const tableSuffix = ".sst"
 func IOError(err error) bool { return errors.Is(err, syscall.EIO) }
 
 // errorPause keeps Pebble from spinning: it repeats some reads of its background work at once, however often they fail.
-const errorPause = 100 * time.Millisecond
+// The first errorBurst errors of a minute do not pause, since the reader may be a load that holds a lock.
+const errorPause, errorBurst = 100 * time.Millisecond, 100
 
 // Strict is a file system for Pebble on which a table that is cut short or cannot be read is corrupt,
 // so that Pebble reports it. IOError still tells the two apart.
 func Strict(fs vfs.FS) vfs.FS {
+	var lastMinute atomic.Int64 // counts errors
 	return readErrorFS{fs, func(name string, err error) error {
 		if err == nil || !strings.HasSuffix(name, tableSuffix) {
 			return err
 		}
-		time.Sleep(errorPause)
+		time.AfterFunc(time.Minute, func() { lastMinute.Add(-1) })
+		if lastMinute.Add(1) > errorBurst {
+			time.Sleep(errorPause)
+		}
 		switch {
 		case IOError(err):
 			return fmt.Errorf("%w: %w", pebble.ErrCorruption, err)
