@@ -225,8 +225,7 @@ func (j *joined) wait(ctx context.Context) (Ack, error) {
 // the deadline comes first, the group's outcome counts.
 func (j *joined) awaitFrame(ctx context.Context) (durable bool) {
 	if j.pending == nil {
-		// A start has found the frame. Its fsync may have failed, so that it is only in the page cache.
-		return j.g.resolved() && j.g.err == nil
+		return false // a start has found the frame, but its fsync may have failed, so it may be only in the page cache
 	}
 	select {
 	case <-j.pending.Done():
