@@ -169,6 +169,7 @@ type Node struct {
 	http         *http.Server
 	directWrites *directwrite.Service
 	refusals     *direct.Refusals
+	created      time.Time
 	kafka        *kafka.Service
 	s3           http.Handler
 	flight       *flight.Server
@@ -246,7 +247,7 @@ func newNode(cfg Config) *Node {
 	n := &Node{cfg: cfg, log: quiet(cfg.Logger), Catalog: catalog.New(), leaving: leaving{left: make(chan struct{})}, failed: make(chan error, 1), front: health.New()}
 	n.stopping, n.beginStop = context.WithCancel(context.Background())
 	n.cfg.Duck.Logger, n.cfg.WAL.Logger, n.cfg.Storage.Logger = n.log, n.log, n.log
-	n.orphans.n = n
+	n.orphans.n, n.created = n, time.Now()
 	n.logMarks.unwritten, n.Catalog.NoteMark = make(chan struct{}, 1), n.logMarks.note
 	n.executor = &exec.Executor{Logger: n.log}
 	n.executor.Cache.Limit = cfg.ScanCache
@@ -394,6 +395,7 @@ func (n *Node) registerAs(ctx context.Context, change func(*fepb.RegisterRequest
 		RequestId: id, Uuid: n.identity.UUID, Host: n.cfg.Host, HttpPort: int32(tcp.Port(n.cfg.HTTP)), RpcPort: int32(n.cfg.RPCPort),
 		HeartbeatPort: int32(n.cfg.HeartbeatPort), Version: n.cfg.Version, AcceptLoss: n.cfg.AcceptLoss, ClusterId: n.identity.ClusterID, Wals: wals,
 		FeatureLevel: meta.FeatureLevel, MetaEpoch: n.identity.MetaEpoch, LogMark: n.logMarks.get().Proto(), Published: n.durable(), Site: n.cfg.Site,
+		StartedMs: n.created.UnixMilli(),
 	}
 	for _, d := range n.Engine.Roots() {
 		r.Dirs = append(r.Dirs, &fepb.Dir{Uuid: d.UUID.String(), Path: d.Path, BootEpoch: d.BootEpoch})

@@ -93,6 +93,8 @@ type Server struct {
 	WitnessTakeOvers atomic.Int64
 	// roomReturns counts the heartbeats whose shortage has fallen.
 	roomReturns atomic.Uint64
+
+	registrations registrations
 }
 
 // New returns a Server that is ready for calls.
@@ -180,6 +182,9 @@ func (s *Server) Register(ctx context.Context, r *fepb.RegisterRequest) (*fepb.R
 	if err := s.recognize(ctx, r); err != nil {
 		return nil, err
 	}
+	if err := s.registrations.check(r); err != nil {
+		return nil, s.fail(err)
+	}
 	if err := s.compareWithStarting(ctx, r); err != nil {
 		return nil, err
 	}
@@ -217,6 +222,7 @@ func (s *Server) Register(ctx context.Context, r *fepb.RegisterRequest) (*fepb.R
 	if err != nil {
 		return nil, s.fail(err)
 	}
+	s.registrations.note(r)
 	s.cfg.Reports.NoteBeat(res.ID, reports.Beat{At: time.Now(), BootEpoch: res.BootEpoch})
 	s.recordSite(ctx, res.ID, res.BootEpoch, r.Site)
 	s.hint()

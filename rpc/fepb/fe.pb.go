@@ -1559,10 +1559,12 @@ type RegisterRequest struct {
 	FeatureLevel uint32 `protobuf:"varint,17,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	// What the backend remembers of the metadata: its last epoch, the newest entry of the log that it has heard of,
 	// and the last durable version of each of its partitions. Releases up to 0.5.0 send none of these.
-	MetaEpoch     uint64          `protobuf:"varint,18,opt,name=meta_epoch,json=metaEpoch,proto3" json:"meta_epoch,omitempty"`
-	LogMark       *LogMark        `protobuf:"bytes,19,opt,name=log_mark,json=logMark,proto3" json:"log_mark,omitempty"`
-	Published     map[int64]int64 `protobuf:"bytes,20,rep,name=published,proto3" json:"published,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	Site          *Site           `protobuf:"bytes,21,opt,name=site,proto3" json:"site,omitempty"`
+	MetaEpoch uint64          `protobuf:"varint,18,opt,name=meta_epoch,json=metaEpoch,proto3" json:"meta_epoch,omitempty"`
+	LogMark   *LogMark        `protobuf:"bytes,19,opt,name=log_mark,json=logMark,proto3" json:"log_mark,omitempty"`
+	Published map[int64]int64 `protobuf:"bytes,20,rep,name=published,proto3" json:"published,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Site      *Site           `protobuf:"bytes,21,opt,name=site,proto3" json:"site,omitempty"`
+	// When the process started, by its own clock. Releases up to 0.7.0 send 0.
+	StartedMs     int64 `protobuf:"varint,22,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1728,6 +1730,13 @@ func (x *RegisterRequest) GetSite() *Site {
 		return x.Site
 	}
 	return nil
+}
+
+func (x *RegisterRequest) GetStartedMs() int64 {
+	if x != nil {
+		return x.StartedMs
+	}
+	return 0
 }
 
 // LogMark is a logmark.Mark: it names a committed entry of the frontends' log.
@@ -7469,7 +7478,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x10\n" +
 	"\x03wal\x18\x03 \x01(\bR\x03wal\x12\x1d\n" +
 	"\n" +
-	"boot_epoch\x18\x04 \x01(\x04R\tbootEpoch\"\xdc\x06\n" +
+	"boot_epoch\x18\x04 \x01(\x04R\tbootEpoch\"\xfb\x06\n" +
 	"\x0fRegisterRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x12\n" +
@@ -7494,7 +7503,9 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"meta_epoch\x18\x12 \x01(\x04R\tmetaEpoch\x120\n" +
 	"\blog_mark\x18\x13 \x01(\v2\x15.dorisgo.fepb.LogMarkR\alogMark\x12J\n" +
 	"\tpublished\x18\x14 \x03(\v2,.dorisgo.fepb.RegisterRequest.PublishedEntryR\tpublished\x12&\n" +
-	"\x04site\x18\x15 \x01(\v2\x12.dorisgo.fepb.SiteR\x04site\x1a:\n" +
+	"\x04site\x18\x15 \x01(\v2\x12.dorisgo.fepb.SiteR\x04site\x12\x1d\n" +
+	"\n" +
+	"started_ms\x18\x16 \x01(\x03R\tstartedMs\x1a:\n" +
 	"\fDurableEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a<\n" +
