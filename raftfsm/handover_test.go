@@ -32,25 +32,27 @@ func TestAHandoverToADeadFollowerCostsSeconds(t *testing.T) {
 	})
 }
 
+// The test plays raft's answers, since a handover that is really stuck leaves goroutines behind for good.
 func TestALeaderThatRaftKeepsInAHandoverExits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		failed := make(chan error, 3)
 		g := newGroup(t, 3, func(c *Config) { c.Fatal = func(err error) { failed <- err } })
 		defer g.close(t)
-		time.Sleep(2 * aliveFor)
-		g.cut(1)
-		leader := g.nodes[0]
-		propose(t, leader, &meta.CreateDatabase{Name: "missed"})
-		for range 2 {
-			_ = leader.raft.LeadershipTransferToServer("fe-1", g.addr(1)).Error() // it times out
-			time.Sleep(retryPause)
-		}
-		for start := time.Now(); len(failed) == 0; time.Sleep(time.Second) {
-			if _, err := leader.Propose(t.Context(), &meta.CreateDatabase{Name: "after"}); err == nil || time.Since(start) > 15*time.Second {
-				t.Fatalf("after %s: %v", time.Since(start), err)
+		n := g.nodes[1] // a follower proposes nothing that would count as progress
+		limit := longestTransfer * n.cfg.ElectionTimeout
+		for i, step := range []struct {
+			answer error
+			exits  int
+		}{
+			{raft.ErrLeadershipTransferInProgress, 0}, {nil, 0},
+			{raft.ErrLeadershipTransferInProgress, 0}, {raft.ErrLeadershipTransferInProgress, 0}, {raft.ErrLeadershipTransferInProgress, 1},
+		} {
+			n.noteRefusal(step.answer)
+			time.Sleep(limit * 2 / 3)
+			if len(failed) != step.exits {
+				t.Fatalf("step %d: %d exits, want %d", i, len(failed), step.exits)
 			}
 		}
-		g.heal(1)
 	})
 }
 
