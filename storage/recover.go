@@ -262,6 +262,10 @@ func (e *Engine) finishRecovery(ctx context.Context) error {
 		p.advance()
 		p.mu.Unlock()
 	}
+	// A crash may have undone their removal, and they must not outlive their tablets' records.
+	if err := e.dropPending(ctx); err != nil && !slices.ContainsFunc(e.roots, func(r *disk.Root) bool { return r.ReadOnly }) {
+		return fmt.Errorf("cannot remove the pending rowsets of dropped tablets: %w", err)
+	}
 	for _, t := range e.tablets.sorted() {
 		if t.Dropped() && e.tablets.beingRemoved(t) {
 			if err := e.RemoveReplica(ctx, t.TabletID, t.Record().Replica); err != nil && !t.Root.ReadOnly {

@@ -286,6 +286,23 @@ func TestDropPartition(t *testing.T) {
 	}
 }
 
+// The removal of pending rowsets is not synced. If they outlived their tablet's record, no later start would succeed.
+func TestACrashAfterADropLeavesNoPendingRowsets(t *testing.T) {
+	fs, c := vfs.NewCrashableMem(), newClock()
+	o := options(fs)
+	o.Now, o.TrashExpire = c.Now, time.Hour
+	e := open(t, o)
+	write(t, e, 1, rows(1, 1, 11, 1))
+	noError(t, e.DropPartition(t.Context(), part))
+	o.FS = fs.CrashClone(vfs.CrashCloneCfg{})
+	closeEngine(t, e)
+	c.advance(30 * 24 * time.Hour)
+	e = open(t, o)
+	noError(t, e.Trash(t.Context()))
+	closeEngine(t, e)
+	wantPending(t, opened(t, o))
+}
+
 // TestRun: the background work makes publishes durable, flushes and sweeps.
 func TestRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
