@@ -23,7 +23,7 @@ type duty struct {
 func (n *Node) duties() []duty {
 	rewriter := &txnmgr.Rewriter{Txns: n.txns, Place: n.partitions.Place, Copy: n.Backends.CopyTablet, Router: &n.router, Before: n.cfg.BeforeRewriteStep}
 	reconciler := &txnmgr.Reconciler{Node: n.Raft, Held: n.Backends, Logger: n.log}
-	indexer := &tabletsched.Indexer{Node: n.Raft, Build: n.Backends.BuildIndex, Logger: n.log}
+	indexer := &tabletsched.Indexer{Node: n.Raft, Build: n.Backends.BuildIndex, Router: &n.router, Logger: n.log}
 	levels := &levels{node: n.Raft, known: meta.FeatureLevel, after: n.cfg.LevelAfter, log: n.log}
 	return []duty{
 		{"transactions", n.txns.Lead},

@@ -301,14 +301,7 @@ func (f frontend) WalSizes(ctx context.Context, want []fehttp.HostPort) ([]fehtt
 
 // Health implements fehttp.Frontend.
 func (f frontend) Health(context.Context) (h fehttp.Health, err error) {
-	f.n.Raft.View(func(st *meta.State) {
-		for _, b := range st.Backends() {
-			h.Total++
-			if b.Alive {
-				h.Online++
-			}
-		}
-	})
+	f.n.Raft.View(func(st *meta.State) { h.Total, h.Online = len(st.Backends()), len(st.LiveBackends()) })
 	return h, f.n.readiness.ready()
 }
 

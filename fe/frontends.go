@@ -34,10 +34,8 @@ func (s server) MayStop(_ context.Context, r *fepb.MayStopRequest) (*fepb.MaySto
 	if _, ready := s.n.Raft.Ready(); !ready {
 		return nil, doriserr.ToStatus(peer.NotLeaderError(s.n.changer.leaderAddr()))
 	}
-	beats, suspects := s.n.Reports.LastBeats(), s.n.router.Suspects()
-	up := func(b *meta.Backend) bool {
-		return b.Alive && !beats[b.ID].Stopping && suspects[b.ID] < fepb.Suspicion_SILENT
-	}
+	beats, health := s.n.Reports.LastBeats(), s.n.router.Health()
+	up := func(b *meta.Backend) bool { return health.Answers(b) && !beats[b.ID].Stopping }
 	return &fepb.MayStopReply{Awaited: s.n.facts.MayStop(r, up)}, nil
 }
 

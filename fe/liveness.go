@@ -95,3 +95,9 @@ func (n *Node) newHealth() *backends.Health {
 		GiveUp: n.Backends.GiveUp, Ping: n.cfg.Pool.Ping, PingLarge: n.cfg.Pool.PingLarge, Tell: n.router.Avoid, TellBusy: n.router.SetBusy, Logger: n.log,
 	}
 }
+
+// healthOf is backends.Backends.Health.
+func (n *Node) healthOf(id int64) (alive, able bool) {
+	n.Raft.View(func(st *meta.State) { alive, able = st.IsAlive(id), n.router.Health().MayRunJob(st.Backend(id)) })
+	return alive, able
+}

@@ -292,6 +292,7 @@ func (n *Node) missing() string {
 func (n *Node) wire(members *member.Members) {
 	cfg := n.cfg
 	n.Backends = backends.New(cfg.Pool)
+	n.Backends.Health = n.healthOf
 	n.Reports = reports.New(n.Raft)
 	n.Reports.MayRunJob = func(b *meta.Backend) bool { return n.router.Health().MayRunJob(b) }
 	n.doris = newDorisMetrics(n)
@@ -306,7 +307,7 @@ func (n *Node) wire(members *member.Members) {
 	n.health = n.newHealth()
 	n.refusals = direct.NewRefusals(n.log)
 	n.fitness = n.newFitness()
-	n.checker = tabletsched.NewChecker(tabletsched.CheckConfig{Node: n.Raft, Orders: n.Backends, Logger: n.log, Hours: hours})
+	n.checker = tabletsched.NewChecker(tabletsched.CheckConfig{Node: n.Raft, Orders: n.Backends, Router: &n.router, Logger: n.log, Hours: hours})
 	n.sched = tabletsched.New(tabletsched.Config{
 		Node: n.Raft, Orders: n.Backends, Cloned: n.txns.Cloned, Logger: n.log, Limits: cfg.Scheduler, Beats: n.Reports.LastBeats, Router: &n.router, Every: cfg.PollEvery,
 	})
@@ -316,7 +317,7 @@ func (n *Node) wire(members *member.Members) {
 	if cfg.Protocol.TLS != nil {
 		variables = map[string]string{"have_ssl": "YES", "have_openssl": "YES"}
 	}
-	ids, backups := &autoid.Filler{Take: n.takeIDs}, &backup.Jobs{Node: n.Raft, Router: &n.router, Reserve: n.capacity.Reserve, TakeIDs: n.takeIDs, Dial: n.Backends.Dial, Logger: n.log, Every: cfg.Heartbeat}
+	ids, backups := &autoid.Filler{Take: n.takeIDs}, &backup.Jobs{Node: n.Raft, Router: &n.router, Beats: n.Reports.Beats, Reserve: n.capacity.Reserve, TakeIDs: n.takeIDs, Dial: n.Backends.Dial, Logger: n.log, Every: cfg.Heartbeat}
 	routines := &routineload.Jobs{Node: n.Raft, Dial: n.Backends.Dial, WhiteList: cfg.KafkaBrokers, Router: &n.router, Logger: n.log}
 	n.catalog = &access.Catalog{Node: n.Raft, Leased: n.Raft.HasCatalogLease, SchemaTable: show.SchemaTable, Variables: variables, Logger: n.log}
 	env := upkeep.Env{Catalog: n.catalog, Changer: n.changer, Reports: n.Reports, Limits: func() upkeep.Limits { return cfg.Limits().Upkeep() }, Logger: n.log}

@@ -81,7 +81,7 @@ func (m *Manager) chooseWitness() (best *meta.Backend) {
 		return r
 	}
 	for _, b := range slices.Concat(all[self+1:], all[:self]) {
-		if b.Alive && !b.Decommissioned && time.Since(w.failed[holder(b)]) >= avoidFor && (best == nil || rank(b) > rank(best)) {
+		if b.InService() && time.Since(w.failed[holder(b)]) >= avoidFor && (best == nil || rank(b) > rank(best)) {
 			best = b
 		}
 	}

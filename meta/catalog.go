@@ -340,6 +340,9 @@ type Backend struct {
 	Site         Site `wire:",omitzero"`
 }
 
+// InService reports whether the BE is alive and is not being decommissioned.
+func (b *Backend) InService() bool { return b.Alive && !b.Decommissioned }
+
 // Tag is a property of a BE that operators set.
 type Tag struct{ Key, Value string }
 

@@ -335,14 +335,9 @@ func (s *State) OnlyOn(backendID int64) []*Table {
 // recycle bin and in its WALs too.
 func (s *State) Dispensable(be *Backend) bool {
 	needed := func(g *txn.Txn) bool {
-		return s.LostWithWAL(g, be.ID) || g.Witnessed() && g.State.Undecided() && !s.alive(g.Origin()) && !s.alive(g.Witness())
+		return s.LostWithWAL(g, be.ID) || g.Witnessed() && g.State.Undecided() && !s.IsAlive(g.Origin()) && !s.IsAlive(g.Witness())
 	}
 	return !be.Alive && len(s.needing(be.ID, true)) == 0 && !slices.ContainsFunc(s.Groups(be.ID), needed)
-}
-
-func (s *State) alive(backendID int64) bool {
-	be := s.backends[backendID]
-	return be != nil && be.Alive
 }
 
 // needing are the ids of the tables with a tablet on a BE of which no other one, or no other living

@@ -357,7 +357,7 @@ func (s *State) Replaceable(backendID int64) (tabletIDs []int64) {
 	for id, place := range s.places {
 		for tablet, holders := range place.holders {
 			if _, here := place.ids[tabletBackend{tablet, backendID}]; here && slices.ContainsFunc(holders, func(h int64) bool {
-				return h != backendID && s.alive(h) && s.book.Missing(id, tablet, h) == 0
+				return h != backendID && s.IsAlive(h) && s.book.Missing(id, tablet, h) == 0
 			}) {
 				tabletIDs = append(tabletIDs, tablet)
 			}

@@ -459,9 +459,9 @@ func (c *Tick) apply(s *State) (Result, error) {
 			s.book.EndOwner(b.ID, b.BootEpoch+1, txn.ReasonDown, c.WallMs)
 		}
 	}
-	s.book.TrimLagging(&s.limits, s.alive, placement{s})
+	s.book.TrimLagging(&s.limits, s.IsAlive, placement{s})
 	if c.ShortenLogs {
-		s.book.ShortenLogs(c.WallMs, s.alive, placement{s})
+		s.book.ShortenLogs(c.WallMs, s.IsAlive, placement{s})
 	}
 	s.sweepPartitions(c.WallMs)
 	if s.sweepRecycled(c.WallMs) {

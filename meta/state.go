@@ -236,6 +236,17 @@ func (s *State) Backends() []*Backend {
 	return sortedBy(maps.Values(s.backends), func(b *Backend) int64 { return b.ID })
 }
 
+// IsAlive reports whether a BE exists and does not count as dead. To choose one for some work, ask router.Health.
+func (s *State) IsAlive(backendID int64) bool {
+	b := s.backends[backendID]
+	return b != nil && b.Alive
+}
+
+// LiveBackends are those that do not count as dead, by id.
+func (s *State) LiveBackends() []*Backend {
+	return slices.DeleteFunc(s.Backends(), func(b *Backend) bool { return !b.Alive })
+}
+
 // Frontend is an FE by raft server id, nil if there is none.
 func (s *State) Frontend(id string) *Frontend {
 	if f := s.frontends[id]; f != nil && !f.Dropped {

@@ -151,7 +151,7 @@ func (s *State) Lacks(partitionID, tabletID, backendID, version int64) bool {
 }
 
 // AnyMissing reports whether a replica on a live backend lacks a committed version. It walks all partitions.
-func (s *State) AnyMissing() bool { return s.book.AnyMissing(s.alive) }
+func (s *State) AnyMissing() bool { return s.book.AnyMissing(s.IsAlive) }
 
 // PublishLogBytes estimates the memory of all publish logs.
 func (s *State) PublishLogBytes() int64 { return s.book.LoggedBytes() }

@@ -122,9 +122,7 @@ func (n *Node) awaitConfirmation(ctx context.Context, c meta.Command) error {
 	defer cancel()
 	for {
 		changed, alive := n.CatalogChanged(), false
-		n.View(func(s *meta.State) {
-			alive = slices.ContainsFunc(s.Backends(), func(b *meta.Backend) bool { return b.Alive })
-		})
+		n.View(func(s *meta.State) { alive = len(s.LiveBackends()) > 0 })
 		if !alive {
 			return nil
 		}

@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/rpc/fepb"
 )
 
 // Health says what each backend may be given besides loads, which Router places itself.
@@ -30,6 +31,11 @@ func (r *Router) Health() Health {
 // MayRunJob reports whether a backend can be expected to finish some work. b may be nil.
 func (h Health) MayRunJob(b *meta.Backend) bool {
 	return b != nil && b.Alive && !h.suspects.Broken(b.ID)
+}
+
+// Answers reports whether a backend also has answered the last pings. It is for calls that can as well go to another one.
+func (h Health) Answers(b *meta.Backend) bool {
+	return h.MayRunJob(b) && h.suspects[b.ID] < fepb.Suspicion_SILENT
 }
 
 // HasRoom reports whether a live backend should get new replicas.

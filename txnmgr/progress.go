@@ -41,7 +41,7 @@ func (m *Manager) published(t *txn.Txn) (all progress) {
 func (all progress) in(s *meta.State, zone string) func(int64, *txn.PartitionCommit) txn.Publishing {
 	return func(backendID int64, pc *txn.PartitionCommit) txn.Publishing {
 		b := s.Backend(backendID)
-		far := b != nil && b.Alive && b.Site.Zone != "" && b.Site.Zone != zone && s.FeatureLevel() >= firstPublishLevel
+		far := s.IsAlive(backendID) && b.Site.Zone != "" && b.Site.Zone != zone && s.FeatureLevel() >= firstPublishLevel
 		for _, p := range all {
 			if p.backendID == backendID && p.partitionID == pc.PartitionID && (far || p.is == txn.Confirmed) {
 				return p.is

@@ -79,7 +79,7 @@ func (s *Reconciler) Reconcile(ctx context.Context, term uint64) error {
 			}
 		}
 		if len(todo) > 0 {
-			h.backends = slices.DeleteFunc(st.Backends(), func(b *meta.Backend) bool { return !b.Alive })
+			h.backends = st.LiveBackends()
 		}
 	})
 	if len(todo) == 0 {

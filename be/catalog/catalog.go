@@ -322,8 +322,14 @@ func (c *Catalog) Serves(host string, port int) bool {
 	return c.count(func(b *meta.Backend) bool { return b.Host == host && b.HTTPPort == port }) > 0
 }
 
-// Alive counts the backends that are alive.
-func (c *Catalog) Alive() int { return c.count(func(b *meta.Backend) bool { return b.Alive }) }
+// Dead reports whether a BE is known, and counts as dead.
+func (c *Catalog) Dead(id int64) bool {
+	b, ok := c.Backend(id)
+	return ok && !b.Alive
+}
+
+// Live counts the backends that are alive.
+func (c *Catalog) Live() int { return c.count(func(b *meta.Backend) bool { return b.Alive }) }
 
 // Leaving counts the backends that are being decommissioned.
 func (c *Catalog) Leaving() int {

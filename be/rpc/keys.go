@@ -21,7 +21,7 @@ func (p *Peers) HasKeys(ctx context.Context, id int64, r *bepb.HasKeysRequest) (
 	if id == p.Self {
 		return hasKeys(ctx, p.Engine, r)
 	}
-	if b, ok := p.Catalog.Backend(id); ok && !b.Alive {
+	if p.Catalog.Dead(id) {
 		return nil, doriserr.New(doriserr.NoBackend, "it is not alive")
 	}
 	c, err := p.client(id)
@@ -34,7 +34,7 @@ func (p *Peers) HasKeys(ctx context.Context, id int64, r *bepb.HasKeysRequest) (
 
 // Lookup reads rows by key from another backend.
 func (p *Peers) Lookup(ctx context.Context, id int64, r *bepb.LookupRequest) (*bepb.LookupReply, error) {
-	if b, ok := p.Catalog.Backend(id); ok && !b.Alive {
+	if p.Catalog.Dead(id) {
 		return nil, doriserr.New(doriserr.NoBackend, "it is not alive")
 	}
 	to, err := p.node(id)

@@ -97,7 +97,7 @@ func (p *Peers) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowsets
 	if id == p.Self {
 		return storeRowsets(ctx, p.Engine, p.RemoveGone, r, p.columnsOf(r))
 	}
-	if b, ok := p.Catalog.Backend(id); ok && !b.Alive {
+	if p.Catalog.Dead(id) {
 		return nil, doriserr.New(doriserr.NoBackend, "it is not alive")
 	}
 	size := 0

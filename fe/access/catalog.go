@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -239,8 +238,8 @@ func (c *Catalog) Tables(dbID int64) (tables []*meta.Table) {
 
 // LiveBackends returns the backends that do not count as dead.
 func (c *Catalog) LiveBackends() (backends []*meta.Backend) {
-	c.View(func(st *meta.State) { backends = st.Backends() })
-	return slices.DeleteFunc(backends, func(b *meta.Backend) bool { return !b.Alive })
+	c.View(func(st *meta.State) { backends = st.LiveBackends() })
+	return backends
 }
 
 // LoadState is the state of the newest transaction with a label. A client that gets

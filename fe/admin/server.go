@@ -252,15 +252,13 @@ const catalogWait = 5 * time.Second
 func (s *request) awaitBackends(ctx context.Context) {
 	var index uint64
 	var backends []*meta.Backend
-	s.Catalog.View(func(st *meta.State) { index, backends = st.CatalogIndex(), st.Backends() })
+	s.Catalog.View(func(st *meta.State) { index, backends = st.CatalogIndex(), st.LiveBackends() })
 	ctx, cancel := context.WithTimeout(ctx, catalogWait)
 	defer cancel()
 	errs := make([]error, len(backends))
 	var calls sync.WaitGroup
 	for i, be := range backends {
-		if be.Alive {
-			calls.Go(func() { errs[i] = s.awaitBackend(ctx, be, index) })
-		}
+		calls.Go(func() { errs[i] = s.awaitBackend(ctx, be, index) })
 	}
 	calls.Wait()
 	for i, err := range errs {
@@ -276,8 +274,9 @@ func (s *Server) awaitBackend(ctx context.Context, be *meta.Backend, index uint6
 	backoff := retry.Backoff{Min: 20 * time.Millisecond, Max: 250 * time.Millisecond}
 	for {
 		err := s.Backends.AwaitCatalog(ctx, be, index)
-		s.Catalog.View(func(st *meta.State) { be = st.Backend(be.ID) })
-		if err == nil || be == nil || !be.Alive {
+		alive := false
+		s.Catalog.View(func(st *meta.State) { alive, be = st.IsAlive(be.ID), st.Backend(be.ID) })
+		if err == nil || !alive {
 			return nil
 		}
 		if s.Stopping(be.ID, be.BootEpoch) || !backoff.Wait(ctx) {

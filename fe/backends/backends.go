@@ -24,6 +24,9 @@ import (
 // Backends implements dispatch.Backends and txnmgr.Orders over the node's pool, which
 // ends what is under way. It is safe for concurrent use.
 type Backends struct {
+	// Health says whether a BE is alive, and whether it may run a job. It may be nil, or be set before the first call.
+	Health func(id int64) (alive, able bool)
+
 	pool *peer.Pool
 	// local is the BE in this process, nil if there is none.
 	local atomic.Pointer[localBackend]
@@ -85,7 +88,12 @@ func call[Q, R any](ctx context.Context, b *Backends, be *meta.Backend, method f
 	if err != nil {
 		return reply, err
 	}
-	reply, err = method(c, ctx, request)
+	watched, stop := b.watch(ctx, be.ID)
+	defer stop()
+	reply, err = method(c, watched, request)
+	if err != nil && watched.Err() != nil && ctx.Err() == nil {
+		return reply, context.Cause(watched)
+	}
 	return reply, doriserr.FromStatus(err)
 }
 

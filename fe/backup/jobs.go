@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/reports"
 	"dorisgo/fe/upkeep"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
@@ -42,6 +43,8 @@ type Jobs struct {
 	Logger *slog.Logger
 	// Router knows the suspects; nil if there are none.
 	Router *router.Router
+	// Beats tell of the backends' disks; it may be nil.
+	Beats func() map[int64]reports.Beat
 	// Reserve is capacity.Guard.Reserve; it may be nil.
 	Reserve func(context.Context, meta.Command) (done func(), err error)
 	// TakeIDs is autoid.Counters.Take.

@@ -3,11 +3,13 @@ package backup
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/reports"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/meta/placement"
@@ -22,6 +24,8 @@ const (
 	downloads = 4
 	// downloadTries is how often it tries each.
 	downloadTries = 4
+	// reservePercent is the share of a backend's disks that a large restore leaves free.
+	reservePercent = 5
 )
 
 // restoration is the plan of one attempt.
@@ -85,6 +89,9 @@ func (j *Jobs) plan(ctx context.Context, job *meta.BackupJob) (*restoration, err
 		p.findExisting(st, job)
 		err = p.place(st, job.DB, j.Router.Health())
 	})
+	if err == nil && j.Beats != nil {
+		err = p.checkRoom(j.Beats())
+	}
 	return p, err
 }
 
@@ -218,6 +225,34 @@ func (p *restoration) targets(nodes []placement.Node, health router.Health) []pl
 		return nodes
 	}
 	return sound
+}
+
+// checkRoom refuses to fill a disk, which would stop the loads of all tables. A restore may leave less than
+// reservePercent of a backend's disks free only if it takes at most half of what is free now.
+func (p *restoration) checkRoom(beats map[int64]reports.Beat) error {
+	sizes, needs := map[int64]int64{}, map[int64]int64{}
+	for _, t := range p.manifest.Tablets {
+		for _, o := range t.Objects {
+			sizes[t.Id] += o.Bytes
+		}
+	}
+	for _, t := range p.tables {
+		for _, part := range t.KeptPartitions() {
+			for _, tablet := range part.Tablets {
+				for _, r := range tablet.Replicas {
+					needs[r.BackendID] += sizes[tablet.ID]
+				}
+			}
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(needs)) {
+		b := beats[id]
+		if reserve := min(b.TotalBytes/100*reservePercent, b.AvailBytes/2); b.TotalBytes > 0 && needs[id] > b.AvailBytes-reserve {
+			return doriserr.New(doriserr.NoBackend, "the restore would fill the disks of backend %d (%s): it needs %d MiB, and %d MiB are free. Free some space, add a backend, or restore fewer tables or partitions",
+				id, p.backends[id].Host, needs[id]>>20, b.AvailBytes>>20)
+		}
+	}
+	return nil
 }
 
 // number gives out the staged ids. It returns the work of each backend, and the command

@@ -3,6 +3,7 @@ package backup
 import (
 	"testing"
 
+	"dorisgo/fe/reports"
 	"dorisgo/fe/upkeep/upkeeptest"
 	"dorisgo/meta"
 	"dorisgo/router"
@@ -31,6 +32,32 @@ func restoreBeside(t *testing.T, harm func(*router.Router, int64)) {
 		}
 		if used := p.backends[broken] != nil; used != needed {
 			t.Errorf("with %d replicas, that backend is used: %v", replicas, used)
+		}
+	}
+}
+
+func TestARestoreFillsNoDisk(t *testing.T) {
+	const total = 100 << 30
+	for _, c := range []struct {
+		free, needs int64
+		fits        bool
+	}{
+		{50 << 30, 44 << 30, true},
+		{50 << 30, 46 << 30, false},
+		{12 << 30, 8 << 30, false},
+		{4 << 30, 1 << 30, true},
+		{4 << 30, 3 << 30, false},
+	} {
+		l := upkeeptest.New(t, meta.FeatureLevel)
+		saved := upkeeptest.New(t, meta.FeatureLevel).Create(meta.DuplicateKeys, meta.Properties{}, -2, 0)
+		saved.Props.ReplicationNum = 3
+		tablet := &bepb.SavedTablet{Id: saved.Partitions[0].Tablets[0].ID, Objects: []*bepb.SavedObject{{Bytes: c.needs / 2}, {Bytes: c.needs / 2}}}
+		p := &restoration{manifest: &bepb.Manifest{Tablets: []*bepb.SavedTablet{tablet}}, tables: []*meta.Table{saved}, backends: map[int64]*meta.Backend{}}
+		if err := p.place(l.State, "restored", router.Health{}); err != nil {
+			t.Fatal(err)
+		}
+		if err := p.checkRoom(map[int64]reports.Beat{l.BackendIDs[1]: {AvailBytes: c.free, TotalBytes: total}}); (err == nil) != c.fits {
+			t.Errorf("%+v: %v", c, err)
 		}
 	}
 }

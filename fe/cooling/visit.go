@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage/tablet"
 )
@@ -89,7 +90,7 @@ func (c *Cooler) visit(ctx context.Context, term uint64, v visit, h *history) er
 
 // ask returns the replicas of a tablet that have answered a question. absent is nil only if those are all, and at least one.
 func (c *Cooler) ask(ctx context.Context, question *bepb.CoolTabletRequest) (replicas []*replica, absent error) {
-	c.Node.View(func(st *meta.State) { replicas, absent = replicasOf(st, question) })
+	c.Node.View(func(st *meta.State) { replicas, absent = replicasOf(st, c.Router.Health(), question) })
 	for _, r := range replicas {
 		ctx, cancel := context.WithTimeout(ctx, stateTimeout)
 		state, err := c.Backends.CoolTablet(ctx, r.backend, r.question)
@@ -99,7 +100,7 @@ func (c *Cooler) ask(ctx context.Context, question *bepb.CoolTabletRequest) (rep
 	return slices.DeleteFunc(replicas, func(r *replica) bool { return r.state == nil }), absent
 }
 
-func replicasOf(st *meta.State, question *bepb.CoolTabletRequest) (replicas []*replica, absent error) {
+func replicasOf(st *meta.State, health router.Health, question *bepb.CoolTabletRequest) (replicas []*replica, absent error) {
 	p, tabletID := st.Partition(question.PartitionId), question.TabletId
 	if p == nil || st.IsReconciling(p.ID) {
 		return nil, errUnfinished
@@ -111,8 +112,8 @@ func replicasOf(st *meta.State, question *bepb.CoolTabletRequest) (replicas []*r
 	version, _ := st.PartitionVersion(p.ID)
 	for _, r := range p.Tablets[i].Replicas {
 		b := st.Backend(r.BackendID)
-		if b == nil || !b.Alive || r.Cloning || st.GapFree(p.ID, tabletID, b.ID) < version.Visible {
-			absent = doriserr.New(doriserr.NoBackend, "the replica of tablet %d on backend %d is down or incomplete", tabletID, r.BackendID)
+		if !health.MayRunJob(b) || r.Cloning || st.GapFree(p.ID, tabletID, b.ID) < version.Visible {
+			absent = doriserr.New(doriserr.NoBackend, "the replica of tablet %d on backend %d is down, unhealthy or incomplete", tabletID, r.BackendID)
 			continue
 		}
 		its := proto.CloneOf(question)

@@ -80,7 +80,7 @@ func (d *Dispatcher) sealGroups(ctx context.Context, txns []*txn.Txn) {
 	var calls sync.WaitGroup
 	defer calls.Wait()
 	for _, t := range txns {
-		if be := backends[t.Origin()]; t.State == txn.Prepare && be != nil && be.Alive {
+		if be := backends[t.Origin()]; t.State == txn.Prepare && d.Router.Health().MayRunJob(be) {
 			// After a failure the group still ends by its interval, or by its witness.
 			calls.Go(func() { _ = d.Backends.Seal(ctx, be, &bepb.SealRequest{TableId: t.TableID, Through: t.ID}) })
 		}

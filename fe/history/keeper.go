@@ -213,8 +213,7 @@ func (k *Keeper) onFullDisk(p *meta.Partition) (full bool) {
 	k.View(func(st *meta.State) {
 		for _, tablet := range p.Tablets {
 			for _, r := range tablet.Replicas {
-				b := st.Backend(r.BackendID)
-				full = full || b != nil && b.Alive && slices.ContainsFunc(beats[b.ID].Findings.GetFailures(), func(f *fepb.Failure) bool { return f.Kind == fepb.Failure_DISK_FULL })
+				full = full || st.IsAlive(r.BackendID) && slices.ContainsFunc(beats[r.BackendID].Findings.GetFailures(), func(f *fepb.Failure) bool { return f.Kind == fepb.Failure_DISK_FULL })
 			}
 		}
 	})

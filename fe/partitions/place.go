@@ -70,7 +70,7 @@ func (m *Maker) nodesFor(copies int) (nodes []placement.Node, _ error) {
 		return fit, nil
 	}
 	for _, b := range backends {
-		if len(nodes) > copies/2 && len(nodes) < copies && !b.Alive && !b.Decommissioned {
+		if len(nodes) > copies/2 && len(nodes) < copies && !b.InService() && !b.Decommissioned {
 			nodes = append(nodes, placement.NodeOf(b))
 		}
 	}

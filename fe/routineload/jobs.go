@@ -170,7 +170,7 @@ func (js *Jobs) review(ctx context.Context, wg *sync.WaitGroup) {
 
 // liveBackends are those that may get tasks, by id.
 func liveBackends(st *meta.State) []*meta.Backend {
-	return slices.DeleteFunc(st.Backends(), func(b *meta.Backend) bool { return !b.Alive || b.Decommissioned })
+	return slices.DeleteFunc(st.Backends(), func(b *meta.Backend) bool { return !b.InService() })
 }
 
 // incarnation is a backend from its start to its end.

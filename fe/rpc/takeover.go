@@ -96,7 +96,7 @@ func forWitness(st *meta.State, txnID, asker int64) *meta.TakeOver {
 		return nil
 	}
 	w := st.Backend(t.Witness())
-	if w == nil || !w.Alive || t.CopyOn(w.ID) != txn.Sound {
+	if !st.IsAlive(t.Witness()) || t.CopyOn(w.ID) != txn.Sound {
 		return nil
 	}
 	return &meta.TakeOver{TxnID: t.ID, BackendID: w.ID, BootEpoch: w.BootEpoch, Attempt: true}
@@ -109,7 +109,7 @@ func awaitOrigin(st *meta.State, txnID, asker int64) error {
 	if t == nil || !t.State.Undecided() || t.Witness() != asker {
 		return nil
 	}
-	if o := st.Backend(t.Origin()); o == nil || !o.Alive || t.CopyOn(o.ID) != txn.Sound {
+	if !st.IsAlive(t.Origin()) || t.CopyOn(t.Origin()) != txn.Sound {
 		return nil
 	}
 	return doriserr.New(doriserr.Blocked, "group %s waits until its witness has compared its WAL with that of backend %d", t.Label, t.Origin())

@@ -55,14 +55,14 @@ func (p *planner) balance(tables []*meta.Table, backends []*meta.Backend) {
 func (p *planner) extremes(backends []*meta.Backend) (high, low *meta.Backend) {
 	n := 0
 	for _, b := range backends {
-		if !b.Alive || b.Decommissioned {
+		if !b.InService() {
 			continue
 		}
 		n++
 		if high == nil || p.count[b.ID] > p.count[high.ID] {
 			high = b
 		}
-		if !p.in.Beats[b.ID].Full(p.in.Limits.HighWatermark) && (low == nil || p.count[b.ID] < p.count[low.ID]) {
+		if p.takes(b, nil) && (low == nil || p.count[b.ID] < p.count[low.ID]) {
 			low = b
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"dorisgo/fe/upkeep"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
+	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 )
 
@@ -26,6 +27,8 @@ type CheckConfig struct {
 	Node   upkeep.Node
 	Orders CheckOrders
 	Logger *slog.Logger
+	// Router knows the suspects; nil if there are none.
+	Router *router.Router
 	// Hours are the local hours of the day from which and until which tablets are
 	// compared without being asked; none if they are equal.
 	Hours func() (start, end int)
@@ -215,7 +218,7 @@ func (c *Checker) plan(tabletID int64) (*comparison, error) {
 				v, _ := st.PartitionVersion(p.ID)
 				k.partition, k.version, k.all = p.ID, v.Visible, len(tablet.Replicas)
 				for _, r := range tablet.Replicas {
-					if b := st.Backend(r.BackendID); b != nil && b.Alive && !r.Cloning && st.GapFree(p.ID, tabletID, b.ID) >= v.Visible {
+					if b := st.Backend(r.BackendID); c.cfg.Router.Health().MayRunJob(b) && !r.Cloning && st.GapFree(p.ID, tabletID, b.ID) >= v.Visible {
 						k.replicas, k.backends = append(k.replicas, r), append(k.backends, b)
 					}
 				}

@@ -13,6 +13,7 @@ import (
 	"dorisgo/internal/retry"
 	"dorisgo/internal/turns"
 	"dorisgo/meta"
+	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 )
 
@@ -29,6 +30,8 @@ type Indexer struct {
 	Node   upkeep.Node
 	Build  func(ctx context.Context, be *meta.Backend, r *bepb.BuildIndexRequest) error
 	Logger *slog.Logger
+	// Router knows the suspects; nil if there are none.
+	Router *router.Router
 
 	// turns has a *turns.Queue for each backend's id.
 	turns sync.Map
@@ -125,10 +128,10 @@ func (x *Indexer) runOn(ctx context.Context, j *indexJob, be *meta.Backend, requ
 	queue, _ := x.turns.LoadOrStore(be.ID, &turns.Queue{})
 	turn := turns.Job{DB: j.dbID, Table: j.tableID, Wanted: func() bool { return x.running(j) }}
 	for i := 0; i < len(requests) && ctx.Err() == nil && x.running(j); i++ {
-		alive := false
-		x.Node.View(func(st *meta.State) { alive = st.Backend(be.ID) != nil && st.Backend(be.ID).Alive })
-		if !alive {
-			return fmt.Errorf("backend %d is not alive", be.ID)
+		able := false
+		x.Node.View(func(st *meta.State) { able = x.Router.Health().MayRunJob(st.Backend(be.ID)) })
+		if !able {
+			return fmt.Errorf("backend %d is not alive, or is unhealthy", be.ID)
 		}
 		err := queue.(*turns.Queue).Do(ctx, turn, func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, indexTimeout)

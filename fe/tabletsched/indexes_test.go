@@ -46,7 +46,7 @@ func TestIndexer(t *testing.T) {
 			{func(int64) { newTerm() }, 6, ""},
 			{func(job int64) { c.do(&meta.EndIndexBuild{TableID: table.ID, JobIDs: []int64{job}, Failure: "enough"}) }, 0, "enough"},
 			{func(int64) { failing.Store(be[0]) }, 4, fmt.Sprintf("backend %d: no space: run BUILD INDEX again", be[0])},
-			{func(int64) { failing.Store(0); c.setAlive(be[1], false) }, 5, fmt.Sprintf("backend %d is not alive: run BUILD INDEX again", be[1])},
+			{func(int64) { failing.Store(0); c.setAlive(be[1], false) }, 5, fmt.Sprintf("backend %d is not alive, or is unhealthy: run BUILD INDEX again", be[1])},
 		} {
 			job := c.do(&meta.BuildIndex{TableID: table.ID, PartitionIDs: []int64{table.Partitions[0].ID}}).ID
 			time.Sleep(time.Second)

@@ -313,7 +313,7 @@ func (p *planner) addOn(tablet *meta.Tablet, b int64) bool {
 
 // takes reports whether a backend can take one more replica of a tablet.
 func (p *planner) takes(b *meta.Backend, replicas []replicaView) bool {
-	return b != nil && b.Alive && !b.Decommissioned && !p.in.Suspects.Broken(b.ID) && !p.in.Beats[b.ID].Full(p.in.Limits.HighWatermark) &&
+	return b != nil && b.InService() && !p.in.Suspects.Broken(b.ID) && !p.in.Beats[b.ID].Full(p.in.Limits.HighWatermark) &&
 		!slices.ContainsFunc(replicas, func(r replicaView) bool { return r.BackendID == b.ID })
 }
 

@@ -94,8 +94,8 @@ func basisOf(st *meta.State, in *Input) *basis {
 		if be.Decommissioned {
 			return nil
 		}
-		x := backendBasis{id: be.ID, alive: be.Alive, broken: in.Suspects.Broken(be.ID), full: in.Beats[be.ID].Full(in.Limits.HighWatermark)}
-		if !be.Alive {
+		x := backendBasis{id: be.ID, alive: st.IsAlive(be.ID), broken: in.Suspects.Broken(be.ID), full: in.Beats[be.ID].Full(in.Limits.HighWatermark)}
+		if !x.alive {
 			down := in.NowMs - since(in.DownSeen, be.ID, in.NowMs)
 			x.gone, x.goneWithZone = down >= in.Limits.RepairDelayMs, down >= in.Limits.ZoneDelayMs
 		}

@@ -17,7 +17,7 @@ func outages(s *meta.State, in *Input) map[string]int64 {
 	seen, alive := map[string]int64{}, map[string]bool{}
 	for _, b := range s.Backends() {
 		if b.Site.Zone != "" && !b.Decommissioned {
-			alive[b.Site.Zone] = alive[b.Site.Zone] || b.Alive
+			alive[b.Site.Zone] = alive[b.Site.Zone] || b.InService()
 		}
 	}
 	for zone, up := range alive {
@@ -81,7 +81,7 @@ func (p *planner) spread(tasks []*task) {
 	var backends []*meta.Backend
 	var nodes []placement.Node
 	for _, b := range p.s.Backends() {
-		if b.Alive && !b.Decommissioned {
+		if b.InService() {
 			backends, nodes = append(backends, b), append(nodes, placement.NodeOf(b))
 		}
 	}

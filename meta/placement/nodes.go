@@ -30,7 +30,7 @@ type Census struct {
 // Nodes is like the function, but walks only the tables that have changed since the last call.
 func (c *Census) Nodes(st *meta.State) (out []Node) {
 	for _, b := range st.Backends() {
-		if b.Alive && !b.Decommissioned {
+		if b.InService() {
 			out = append(out, NodeOf(b))
 		}
 	}

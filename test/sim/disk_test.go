@@ -190,7 +190,8 @@ func (d *disk) Lock(name string) (c io.Closer, err error) {
 }
 
 func (d *disk) GetDiskUsage(string) (vfs.DiskUsage, error) {
-	return vfs.DiskUsage{AvailBytes: 99 << 30, TotalBytes: 100 << 30, UsedBytes: 1 << 30}, nil
+	used := max(d.incarnation.node.usedPercent.Load(), 1) << 30
+	return vfs.DiskUsage{AvailBytes: 100<<30 - used, TotalBytes: 100 << 30, UsedBytes: used}, nil
 }
 
 // file is open for writing.

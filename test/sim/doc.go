@@ -47,6 +47,7 @@
 //   - the leader stays.
 //
 // TestLastingFaults has a named case for each fault in each place. TestASlowBackendSlowsNoTable bounds the median INSERT.
+// Beside the faults of a backend, each background job in jobs_test.go must end within two minutes.
 //
 // # Features
 //

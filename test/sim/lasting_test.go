@@ -112,15 +112,18 @@ func TestLastingFaults(t *testing.T) {
 			})
 		})
 	}
-	named := strings.Contains(flag.Lookup("test.run").Value.String(), "Lasting")
 	for i, name := range slices.Sorted(maps.Keys(cases)) {
 		if slices.Contains(chief, name) {
 			run(name, effort.Usual, cases[name], false)
 			run(name+"-while-idle", effort.Full, cases[name], true)
-		} else if named || i%5 == 0 {
+		} else if namedByFlag("Lasting") || i%5 == 0 {
 			run(name, effort.Full, cases[name], false)
 		}
 	}
+}
+
+func namedByFlag(word string) bool {
+	return strings.Contains(flag.Lookup("test.run").Value.String(), word)
 }
 
 func TestASlowBackendSlowsNoTable(t *testing.T) {

@@ -63,6 +63,8 @@ type node struct {
 	leaving atomic.Bool
 	// saturated has a backend's processors work all the time.
 	saturated atomic.Bool
+	// usedPercent is how full a backend's disk says that it is.
+	usedPercent atomic.Uint64
 	// ioErrors says which calls of a backend's storage root fail.
 	ioErrors ioErrors
 }

@@ -50,19 +50,3 @@ func TestALongOutageFitsIntoMemory(t *testing.T) {
 		}
 	})
 }
-
-// Retention measures the replicas, and must not wait for one that cannot answer.
-func TestRetentionGoesOnBesideABrokenBackend(t *testing.T) {
-	simulate(t, lasting, func(c *cluster) {
-		cl := c.client()
-		cl.mustExec(`CREATE TABLE d.days (day DATE NOT NULL, v BIGINT) DUPLICATE KEY(day) AUTO PARTITION BY RANGE (date_trunc(day, 'day')) () DISTRIBUTED BY RANDOM BUCKETS 1`)
-		cl.mustExec("INSERT INTO d.days VALUES ('1999-12-01', 1), ('1999-12-02', 2), ('1999-12-03', 3)")
-		c.slowDisk(c.be[0], forever)
-		time.Sleep(grace)
-		cl.mustExec(`ALTER TABLE d.days SET ("partition.retention_bytes" = "1")`)
-		c.until(3*time.Minute, "the oldest partitions are erased", func() (done bool) {
-			c.view(func(st *meta.State) { done = len(st.TableByName(st.DatabaseByName("d").ID, "days").Partitions) < 3 })
-			return done
-		})
-	})
-}
