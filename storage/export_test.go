@@ -218,3 +218,17 @@ func PublishOnFirstRoot(e *Engine, order Publish) error {
 	defer tx.unlock()
 	return errors.Join(p.findRowsets(steps[0], tx, nil), p.applyOn(steps[0], tx, nil))
 }
+
+// ForgetTablets removes the records of all tablets, as their expiry after a drop does.
+func ForgetTablets(e *Engine) error {
+	return e.roots[0].WriteSync(func(b *record.Batch) { b.RemovePrefix([]byte{record.KeyTablet}) })
+}
+
+// CountKeys counts the first root's records of one kind.
+func CountKeys(ctx context.Context, e *Engine, letter byte) (n int, err error) {
+	err = e.roots[0].Scan(ctx, letter, func(_, _ []byte) error {
+		n++
+		return nil
+	})
+	return n, err
+}

@@ -37,7 +37,7 @@ func (e *Engine) recover(ctx context.Context, r *disk.Root) error {
 			return err
 		}
 	}
-	if err := rec.dropReplaced(); err != nil {
+	if err := errors.Join(rec.dropReplaced(), rec.dropOrphans()); err != nil {
 		return err
 	}
 	if err := rec.keyRuns(); err != nil {
@@ -54,6 +54,7 @@ type recovery struct {
 	r        *disk.Root
 	damage   disk.Damage
 	replaced []replacedRowset
+	orphans  []pendingRowset // of tablets that are gone from the root
 	named    repair.Inventory
 }
 
@@ -135,6 +136,8 @@ func (rec *recovery) entry(k, v []byte) error {
 	return nil
 }
 
+var errNoTablet = errors.New("its tablet has no record")
+
 // record decodes a rowset record and finds its tablet, nil if the tablet was
 // dropped.
 func (rec *recovery) record(v []byte) (r rowset.Record, t *replica.Replica, err error) {
@@ -143,9 +146,12 @@ func (rec *recovery) record(v []byte) (r rowset.Record, t *replica.Replica, err 
 		return r, nil, err
 	}
 	t = rec.e.tablets.get(r.TabletID)
+	if t == nil || t.Root != rec.r {
+		return r, nil, fmt.Errorf("%w: %w", corrupt("rowset %s", r.ID), errNoTablet)
+	}
 	cols, ok := rec.r.Columns(r.ColumnsID)
-	if t == nil || t.Root != rec.r || !ok {
-		return r, nil, corrupt("rowset %s has no tablet record or no columns", r.ID)
+	if !ok {
+		return r, nil, corrupt("rowset %s has no columns", r.ID)
 	}
 	r.Columns = cols
 	if t.Dropped() {
@@ -183,6 +189,10 @@ func (rec *recovery) replace(_, v []byte) error {
 
 func (rec *recovery) pending(k, v []byte) error {
 	r, t, err := rec.record(v)
+	if errors.Is(err, errNoTablet) {
+		rec.orphans = append(rec.orphans, pendingRowset{Record: r})
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -250,6 +260,19 @@ func (rec *recovery) dropReplaced() error {
 		}
 	}
 	return nil
+}
+
+// dropOrphans removes pending rowsets that have outlived their tablet's record, which expires only after a drop.
+// Releases up to 0.7.0 left them behind if they crashed right after the drop.
+func (rec *recovery) dropOrphans() error {
+	if len(rec.orphans) == 0 || rec.r.ReadOnly {
+		return nil
+	}
+	return rec.r.WriteSync(func(b *record.Batch) {
+		for i := range rec.orphans {
+			rec.orphans[i].remove(b)
+		}
+	})
 }
 
 // finishRecovery ends the recovery once every root was read.

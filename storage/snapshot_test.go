@@ -13,6 +13,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/storage"
+	"dorisgo/storage/record"
 	"dorisgo/storage/rowio"
 	"dorisgo/value"
 )
@@ -301,6 +302,20 @@ func TestACrashAfterADropLeavesNoPendingRowsets(t *testing.T) {
 	noError(t, e.Trash(t.Context()))
 	closeEngine(t, e)
 	wantPending(t, opened(t, o))
+}
+
+func TestAStoreOpensWithPendingRowsetsOfAForgottenTablet(t *testing.T) {
+	o := options(vfs.NewCrashableMem())
+	e := open(t, o)
+	write(t, e, 1, rows(1, 1, 11, 1))
+	noError(t, storage.ForgetTablets(e))
+	closeEngine(t, e)
+	e = opened(t, o)
+	wantPending(t, e)
+	left, err := storage.CountKeys(t.Context(), e, record.KeyPending)
+	if left > 0 || err != nil {
+		t.Errorf("%d pending rowsets are left: %v", left, err)
+	}
 }
 
 // TestRun: the background work makes publishes durable, flushes and sweeps.
