@@ -40,7 +40,7 @@ func (r *Rows) WarnUnread(names []string, found []int, what string) {
 	}
 	unread = slices.DeleteFunc(unread, func(name string) bool { return name == "" })
 	if len(unread) > 0 {
-		r.WarnOnce(fmt.Sprintf("The load has no field for %d of the columns of %s, which are left out: %.1000s.", len(unread), what, strings.Join(unread, ", ")))
+		r.WarnOnce(fmt.Sprintf("The load does not read %d of the columns of %s, which are left out: %.1000s.", len(unread), what, strings.Join(unread, ", ")))
 	}
 }
 
@@ -48,9 +48,9 @@ func (r *Rows) WarnUnread(names []string, found []int, what string) {
 const maxUnread = 10
 
 // UnreadKeys begins the warning about the keys of NoteUnread.
-const UnreadKeys = "The load has no field for these keys"
+const UnreadKeys = "The load does not read these keys"
 
-// NoteUnread notes a key that is no field of the load. text is where it stands in the body.
+// NoteUnread notes a key that the load does not read. text is where it stands in the body.
 func (r *Rows) NoteUnread(key, text []byte) {
 	key = value.TruncateUTF8(key, maxFlawText)
 	if len(r.unread) > maxUnread || slices.Contains(r.unread, string(key)) {

@@ -39,7 +39,12 @@ func near(b []byte) string {
 	return fmt.Sprintf(" near '%s'", bytes.ToValidUTF8(types.TruncateUTF8(b, 16), []byte("?")))
 }
 
-// checkIgnored warns of a key that is no field of the load, in other words if its sender means it to delete rows.
+func (rr *rowReader) warnRepeated(earlier []byte, key value) {
+	rr.repeated = true
+	rr.rows.Warn(key.raw, "has the keys %.100s and %.100s for one column, and only the last value is stored: rename one of them.", earlier, key.raw)
+}
+
+// checkIgnored warns of a key that the load does not read, with special advice if its sender means it to delete rows.
 func (rr *rowReader) checkIgnored(name []byte, key value) {
 	var advice string
 	switch {

@@ -152,7 +152,7 @@ func (rr *rowReader) knownMembers(batch *load.Batch, row []block.Cell, w []byte,
 	return n, i
 }
 
-// readLead reads the text before the n-th value of an object, such as `, "status": `. end is -1 if that text is not JSON.
+// readLead reads the text before the n-th value of an object, such as `, "status": `. end is -1 if that text is for the slow path.
 func (rr *rowReader) readLead(w []byte, n, from int) (field, end int) {
 	i := jsonscan.SkipSpace(w, from)
 	if n > 0 {
@@ -174,5 +174,9 @@ func (rr *rowReader) readLead(w []byte, n, from int) (field, end int) {
 	if end < 0 {
 		return -1, -1
 	}
-	return rr.lookup(n, value{w[i:keyEnd], escaped}), end
+	field = rr.lookup(n, value{w[i:keyEnd], escaped}, false)
+	if field == needsCheck {
+		return -1, -1
+	}
+	return field, end
 }

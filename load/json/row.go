@@ -30,6 +30,8 @@ type rowReader struct {
 	// order are the keys of the last object in their order: rows mostly repeat
 	// it, and comparing is cheaper than looking up.
 	order []seen
+	// placeOf is where each field's key was last put in order.
+	placeOf []int
 	// kept is where the bytes of their keys go.
 	kept []byte
 	// needsField says that a row without any field is filtered.
@@ -43,6 +45,8 @@ type rowReader struct {
 	// rows hears of a key that should not be ignored, unless it was warned already.
 	rows   *load.Rows
 	warned bool
+	// repeated says that rows has heard of two keys for one field.
+	repeated bool
 	// unmatched are the fields whose paths have found nothing in this body so far.
 	unmatched []int
 	// These describe the current message of a feed. inUTC says that its TIMESTAMPs are in UTC, without a suffix.
@@ -77,7 +81,7 @@ func newRowReader(m *load.Mapping, paths []Path) *rowReader {
 	n := m.Fields()
 	rr := &rowReader{
 		paths: paths, byName: newNames(n), asWritten: make([]bool, n), asJSON: make([]bool, n), documents: make([]bool, n),
-		blank: make([]block.Cell, n), order: make([]seen, 0, n), needsField: m.UsesFields(),
+		blank: make([]block.Cell, n), order: make([]seen, 0, n), placeOf: make([]int, n), needsField: m.UsesFields(),
 	}
 	for i := range n {
 		if paths == nil {
@@ -130,7 +134,7 @@ func (rr *rowReader) collect(v value) {
 	b := v.raw
 	for n, i := 0, jsonscan.SkipSpace(b, 1); rr.paths == nil && b[i] != '}'; n++ {
 		key, val, end := memberAt(b, i)
-		if f := rr.lookup(n, key); f >= 0 {
+		if f := rr.lookup(n, key, true); f >= 0 {
 			rr.fields[f], rr.escaped[f] = val.raw, val.escaped
 		}
 		i = jsonscan.Next(b, end)
@@ -143,9 +147,12 @@ func (rr *rowReader) collect(v value) {
 	rr.unmatched = slices.DeleteFunc(rr.unmatched, func(f int) bool { return isPresent(rr.fields[f]) })
 }
 
+// needsCheck is lookup's answer for a key that deserves a warning if its object turns out to be valid.
+const needsCheck = -2
+
 // lookup is the field of the n-th key of an object, or -1. Names match without
 // case, keys in paths in their exact case.
-func (rr *rowReader) lookup(n int, key value) int {
+func (rr *rowReader) lookup(n int, key value, checked bool) int {
 	text := key.raw[1 : len(key.raw)-1]
 	if n < len(rr.order) {
 		if k := rr.order[n].key; string(k[1:len(k)-2]) == string(text) {
@@ -170,6 +177,14 @@ func (rr *rowReader) lookup(n int, key value) int {
 	}
 	if f < 0 {
 		rr.checkIgnored(name, key)
+	} else if rr.paths == nil && !rr.repeated {
+		if earlier := rr.earlierKey(n, f); earlier != nil {
+			if !checked {
+				return needsCheck
+			}
+			rr.warnRepeated(earlier, key)
+		}
+		rr.placeOf[f] = n
 	}
 	switch {
 	case n < len(rr.order):
@@ -178,6 +193,20 @@ func (rr *rowReader) lookup(n int, key value) int {
 		rr.order = append(rr.order, seen{key: rr.keep(key.raw), field: f})
 	}
 	return f
+}
+
+// earlierKey is the key before the n-th of the current object that is for the same field, if there is one.
+// Only keys that are new in their place are tested, so a later place with this field is forgotten.
+func (rr *rowReader) earlierKey(n, field int) []byte {
+	at := rr.placeOf[field]
+	switch {
+	case at == n || at >= len(rr.order) || rr.order[at].field != field:
+		return nil
+	case at > n:
+		rr.order = rr.order[:at]
+		return nil
+	}
+	return bytes.TrimSuffix(rr.order[at].key, []byte(":"))
 }
 
 // keep copies a key, with a colon. Keys share memory; one that another order of

@@ -145,7 +145,7 @@ func TestDecode(t *testing.T) {
 
 func TestUnreadColumnsAreNamed(t *testing.T) {
 	res := decode(t, loadtest.T3, &fakeFile{names: []string{"ID", "x", "id"}, rows: [][]string{{"1", "2", "3"}}, each: 2}, load.MappingOptions{}, 1<<20)
-	if want := "The load has no field for 2 of the columns of the Parquet file, which are left out: ID, x."; !slices.Equal(res.Warnings, []string{want}) {
+	if want := "The load does not read 2 of the columns of the Parquet file, which are left out: ID, x."; !slices.Equal(res.Warnings, []string{want}) {
 		t.Errorf("%q", res.Warnings)
 	}
 }
