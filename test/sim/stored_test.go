@@ -30,6 +30,8 @@ func (r reader[R]) rows(report, differ reporter) (all []R) {
 		for _, replica := range tablet.Replicas {
 			rows, err := r.replica(replica.BackendID, tablet.ID)
 			switch {
+			case replica.Cloning:
+				report("tablet %d of %s is still being copied to backend %d", tablet.ID, r.table.Name, replica.BackendID)
 			case err != nil:
 				report("cannot read tablet %d of %s on backend %d: %v", tablet.ID, r.table.Name, replica.BackendID, err)
 			case firstOn == 0:
