@@ -98,11 +98,7 @@ func (n *Node) probedDirs() (dirs []*probe.Disk) {
 }
 
 func (n *Node) pingFrontend(ctx context.Context, addr string) (*fepb.StatusReply, error) {
-	fe, err := n.cfg.Pool.Membership(peer.Node{Addr: addr})
-	if err != nil {
-		return nil, err
-	}
-	return fe.Status(ctx, &fepb.StatusRequest{})
+	return n.cfg.Pool.PingFrontend(ctx, peer.Node{Addr: addr}, &fepb.StatusRequest{})
 }
 
 func probeOf[A any](r probe.Reading[A]) *bepb.Probe {

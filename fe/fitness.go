@@ -20,11 +20,7 @@ func (n *Node) newFitness() *fitness.Monitor {
 	return &fitness.Monitor{
 		Node: n.Raft, Reach: n.health.Reach, Notices: n.refusals.Notices, Disk: disk, Logger: n.log, AskLarge: n.cfg.Pool.PingFrontendLarge,
 		Ask: func(ctx context.Context, to peer.Node) (*fepb.FrontendHealth, error) {
-			fe, err := n.cfg.Pool.Membership(to)
-			if err != nil {
-				return nil, err
-			}
-			reply, err := fe.Status(ctx, &fepb.StatusRequest{ServerId: n.Raft.ID(), Health: n.reportedHealth()})
+			reply, err := n.cfg.Pool.PingFrontend(ctx, to, &fepb.StatusRequest{ServerId: n.Raft.ID(), Health: n.reportedHealth()})
 			return reply.GetHealth(), err
 		},
 	}

@@ -122,6 +122,7 @@ func (s *Server) BuildIndex(ctx context.Context, r *bepb.BuildIndexRequest) (*be
 // Register makes a server offer what s does.
 func (s *Server) Register(srv *peer.Server) {
 	bepb.RegisterBackendServer(srv, s)
+	peer.HandleMethod(srv, peer.BackendPingService, s.Status)
 	peer.HandleCalls(srv, writeService, func(ctx context.Context, r *bepb.WriteRowsetsRequest) (proto.Message, error) {
 		return s.store(ctx, r)
 	})

@@ -16,7 +16,11 @@ type Server struct {
 }
 
 // Offer makes a server offer the service.
-func (m *Members) Offer(srv *peer.Server) { fepb.RegisterMembershipServer(srv, &Server{m: m}) }
+func (m *Members) Offer(srv *peer.Server) {
+	s := &Server{m: m}
+	fepb.RegisterMembershipServer(srv, s)
+	peer.HandleMethod(srv, peer.FrontendPingService, s.Status)
+}
 
 // Status implements fepb.MembershipServer.
 func (s *Server) Status(_ context.Context, r *fepb.StatusRequest) (*fepb.StatusReply, error) {

@@ -7,7 +7,7 @@
 //
 //   - gRPC, for everything that is seldom, streams, or needs flow control;
 //   - Messages, for what every small commit sends - loads, small rowsets, the begin and
-//     commit of its transaction, publish orders - and for the question of every read how
+//     commit of its transaction, publish orders - for pings, and for the question of every read how
 //     far the metadata are. Pool.Calls makes calls to such a service, HandleCalls and
 //     HandleBatches serve it. What callers send at the same time leaves by one write and
 //     is taken as one batch, so that they share its cost.

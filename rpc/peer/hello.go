@@ -93,7 +93,8 @@ var membership = fepb.Membership_ServiceDesc.ServiceName
 // to one cluster and one history of its metadata. A node that has no cluster yet, or
 // knows an older epoch of its own, may register and look for its cluster.
 func (h *hello) answer(there Identity, serves func(service string) bool) (w welcome) {
-	registers := h.Service == RegisterService || h.Service == membership
+	looksAround := h.Service == membership || h.Service == FrontendPingService
+	registers := h.Service == RegisterService || looksAround
 	// A frontend that joins has its first metadata from raft.
 	joins := h.Service == RaftService && (h.MetaEpoch == 0 || there.MetaEpoch == 0)
 	switch {
@@ -101,13 +102,13 @@ func (h *hello) answer(there Identity, serves func(service string) bool) (w welc
 		w.Refused = fmt.Sprintf("the node there speaks version %d of the protocol between nodes, this one %d: run the same build on both", helloVersion, h.Version)
 	case h.Target != "" && h.Target != there.UUID:
 		w.Refused = fmt.Sprintf("node %s is there, not %s", there.UUID, h.Target)
-	case there.Cluster == "" && h.Service != membership:
+	case there.Cluster == "" && !looksAround:
 		w.Refused = "the node there belongs to no cluster yet"
 	case h.Cluster == "" && !registers:
 		w.Refused = "this node belongs to no cluster yet"
 	case h.Cluster != "" && there.Cluster != "" && h.Cluster != there.Cluster:
 		w.Refused, w.OtherCluster = fmt.Sprintf("the node there belongs to cluster %s, this one to cluster %s", there.Cluster, h.Cluster), true
-	case h.MetaEpoch > there.MetaEpoch && !joins && h.Service != membership:
+	case h.MetaEpoch > there.MetaEpoch && !joins && !looksAround:
 		w.Refused = fmt.Sprintf("the node there has metadata of epoch %d, this one has seen epoch %d: restart that node if it is a backend, empty its meta_dir if it is a frontend", there.MetaEpoch, h.MetaEpoch)
 	case h.MetaEpoch < there.MetaEpoch && !joins && !registers:
 		w.Outdated = true

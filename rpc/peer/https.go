@@ -2,9 +2,7 @@ package peer
 
 import (
 	"context"
-	"fmt"
 	"net"
-	"strings"
 
 	"dorisgo/internal/trust"
 )
@@ -30,7 +28,7 @@ func (sharedListener) Close() error { return nil }
 func (p *Pool) DialHTTPS(ctx context.Context, n Node, public string, own *trust.Certs) (net.Conn, error) {
 	if p.pipes.find(n.Addr) == nil && p.self.keys.Certs != nil {
 		conn, _, err := p.self.dial(ctx, service{n, httpsService}, p.self.connectTLS)
-		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf(noService, httpsService)) {
+		if !lacksService(err, httpsService) {
 			return conn, err
 		}
 	}

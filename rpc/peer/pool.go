@@ -45,8 +45,10 @@ type Pool struct {
 	// dialled has the last connection to each service.
 	dialled map[service]net.Conn
 	// met are the UUIDs of frontends by the address at which they were last found.
-	met  map[string]string
-	done bool
+	met map[string]string
+	// older has until when a peer is pinged by gRPC.
+	older map[Node]time.Time
+	done  bool
 }
 
 // service is one that a peer offers.
@@ -55,13 +57,13 @@ type service struct {
 	name string
 }
 
-// largePings ends the name of a service in the pool, to give it a second connection.
-const largePings = " for large pings"
-
 // NewPool returns the pool of a node. Addresses that pipes knows are dialled
 // in-process; pipes may be nil.
 func NewPool(self *Self, pipes *Pipes) *Pool {
-	return &Pool{self: self, pipes: pipes, conns: map[service]*grpc.ClientConn{}, calls: map[service]*Calls{}, dialled: map[service]net.Conn{}, met: map[string]string{}}
+	return &Pool{
+		self: self, pipes: pipes, conns: map[service]*grpc.ClientConn{}, calls: map[service]*Calls{}, dialled: map[service]net.Conn{},
+		met: map[string]string{}, older: map[Node]time.Time{},
+	}
 }
 
 // Self is the node whose pool it is.
@@ -116,34 +118,6 @@ func (p *Pool) Backend(n Node) (bepb.BackendClient, error) {
 		return nil, err
 	}
 	return bepb.NewBackendClient(c), nil
-}
-
-// Ping asks a backend for its vitals, which releases up to 0.6.0 leave out.
-func (p *Pool) Ping(ctx context.Context, n Node) (*bepb.Vitals, error) {
-	c, err := p.Backend(n)
-	if err != nil {
-		return nil, err
-	}
-	reply, err := c.Status(ctx, &bepb.StatusRequest{Ping: true})
-	return reply.GetVitals(), err
-}
-
-// PingLarge sends a backend some padding, on a connection that nothing else waits for.
-func (p *Pool) PingLarge(ctx context.Context, n Node, padding []byte) error {
-	c, err := p.conn(service{n, bepb.Backend_ServiceDesc.ServiceName + largePings})
-	if err == nil {
-		_, err = bepb.NewBackendClient(c).Status(ctx, &bepb.StatusRequest{Ping: true, Padding: padding})
-	}
-	return err
-}
-
-// PingFrontendLarge is PingLarge for a frontend.
-func (p *Pool) PingFrontendLarge(ctx context.Context, n Node, padding []byte) error {
-	c, err := p.conn(service{n, membership + largePings})
-	if err == nil {
-		_, err = fepb.NewMembershipClient(c).Status(ctx, &fepb.StatusRequest{Padding: padding})
-	}
-	return err
 }
 
 // Restarted ends the pause after failed dials to a backend, in which calls fail at once.
