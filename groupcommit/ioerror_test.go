@@ -85,7 +85,8 @@ func (e *passingErrors) inject(op errorfs.Op) error {
 	if (isSync || op.Kind == errorfs.OpFileWrite || op.Kind == errorfs.OpFileWriteAt) && slices.Contains(e.unsynced, op.Path) {
 		e.t.Errorf("%s is written after its fsync has failed", op.Path)
 	}
-	if e.calls++; e.calls <= e.from || e.calls > e.from+e.count {
+	e.calls++
+	if e.calls <= e.from || e.calls > e.from+e.count {
 		return nil
 	}
 	if isSync && strings.Count(op.Path, "/") == 4 { // /wal/db/table/file

@@ -40,7 +40,8 @@ func (s *State) HasExemptions(t *Table) bool {
 
 // refill gives p, which is not in the State yet, the Exemption that t calls for.
 func (s *State) refill(t *Table, p *Partition, counted int64) {
-	if p.Exemption = (Exemption{}); s.HasExemptions(t) {
+	p.Exemption = Exemption{}
+	if s.HasExemptions(t) {
 		p.Exemption = Refill(counted)
 	}
 }

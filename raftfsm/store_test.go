@@ -206,7 +206,8 @@ func TestAFailedFsyncIsNotBelievedAfterARestart(t *testing.T) {
 	entries := []*raft.Log{{Index: 1}, {Index: 2}, {Index: 3}}
 	s := storeOn(base, fs)
 	must(t, s.StoreLog(entries[0]))
-	if fails = true; s.StoreLog(entries[1]) == nil {
+	fails = true
+	if s.StoreLog(entries[1]) == nil {
 		t.Fatal("the fsync has not failed")
 	}
 	fails, s = false, storeOn(base, fs)

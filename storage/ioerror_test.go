@@ -180,7 +180,8 @@ func failCall(t *testing.T, base *vfs.MemFS, roots, n int, again func(first, op 
 		if !strings.HasPrefix(op.Path, "/r1") {
 			return false
 		}
-		if calls++; calls == n+1 {
+		calls++
+		if calls == n+1 {
 			first = op
 			return true
 		}

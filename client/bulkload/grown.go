@@ -87,7 +87,9 @@ func (r *run) skipLoaded(ctx context.Context, c *chunk) error {
 			c.compared = true
 			r.warn(c, "doubled", "the file has grown since an earlier run loaded its lines up to %d. They cannot be left out, and are loaded a second time", c.line+head.lines)
 		case head.size == c.size: // only a line end is new
-			c.name, c.label, c.compared = name, name, true
+			c.name = name
+			c.label = name
+			c.compared = true
 		default:
 			if err := r.skipHead(c, head, name); err != nil {
 				return err
@@ -102,12 +104,17 @@ func (r *run) skipLoaded(ctx context.Context, c *chunk) error {
 // skipHead leaves the rest of a chunk. Its hash includes the head's label, since other files may grow by the same bytes.
 func (r *run) skipHead(c *chunk, h *head, label string) error {
 	rest := *c
-	rest.offset, rest.spooledAt, rest.size, rest.line, rest.table = c.offset+h.size, c.spooledAt+h.size, c.size-h.size, c.line+h.lines, label
+	rest.offset = c.offset + h.size
+	rest.spooledAt = c.spooledAt + h.size
+	rest.size = c.size - h.size
+	rest.line = c.line + h.lines
+	rest.table = label
 	sum := newHash(label)
 	if err := rest.read(func(from io.Reader) error { _, err := io.Copy(sum, from); return err }); err != nil {
 		return err
 	}
-	if rest.sum = sum.Sum(nil); rest.offset > 0 {
+	rest.sum = sum.Sum(nil)
+	if rest.offset > 0 {
 		rest.headers = c.form.rest
 	}
 	*c = rest
@@ -117,7 +124,8 @@ func (r *run) skipHead(c *chunk, h *head, label string) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.report.AlreadyLoadedBytes += h.size; r.o.Done != nil {
+	r.report.AlreadyLoadedBytes += h.size
+	if r.o.Done != nil {
 		r.o.Done(h.size, 0)
 	}
 	return nil
@@ -146,17 +154,22 @@ func (c *chunk) findHead(earlier []earlierChunk) (found *head, _ error) {
 	if len(earlier) == 0 || slices.ContainsFunc(earlier, func(e earlierChunk) bool { return e.sum == [16]byte(c.sum) }) {
 		return nil, nil
 	}
-	heads, sums, lastLines := int64(0), map[[16]byte]bool{}, map[int64]bool{}
+	heads := int64(0)
+	sums := map[[16]byte]bool{}
+	lastLines := map[int64]bool{}
 	if c.offset == 0 {
 		heads = int64(c.form.heads)
 	}
 	for i, e := range earlier {
-		if sums[e.sum] = true; i >= len(earlier)-tornChunks {
+		sums[e.sum] = true
+		if i >= len(earlier)-tornChunks {
 			lastLines[heads+e.rows] = true
 		}
 	}
 	fewest := slices.MinFunc(earlier, func(a, b earlierChunk) int { return cmp.Compare(a.rows, b.rows) }).rows
-	hash, sum, eol := newHash(c.table), make([]byte, 0, len(c.sum)), c.form.delimiter
+	hash := newHash(c.table)
+	sum := make([]byte, 0, len(c.sum))
+	eol := c.form.delimiter
 	matches := func(b []byte) bool {
 		hash.Write(b)
 		sum = hash.Sum(sum[:0])

@@ -85,7 +85,8 @@ func TestGrownFile(t *testing.T) {
 				}
 				source := &Source{Name: name, Stream: strings.NewReader(text)}
 				if name != Stdin {
-					if source.Stream = nil; os.WriteFile(name, []byte(text), 0o600) != nil {
+					source.Stream = nil
+					if os.WriteFile(name, []byte(text), 0o600) != nil {
 						t.Fatal("cannot write the file")
 					}
 				}

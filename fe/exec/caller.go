@@ -97,8 +97,8 @@ func (cl *caller) awaitAcknowledged(ctx context.Context, tables ...*meta.Table) 
 	return cl.srv.Dispatch.AwaitAcknowledged(ctx, cl.visibleWait(), tables...)
 }
 
-// warnOfValues tells the user of the values that a statement has rounded, or may have misread.
-func (cl *caller) warnOfValues(res insert.Result) {
+// warnAboutValues tells the user of the values that a statement has rounded, or may have misread.
+func (cl *caller) warnAboutValues(res insert.Result) {
 	cl.warnShortYear(res.ShortYear)
 	for _, text := range res.Rounded {
 		cl.user.WarnOnce(text)

@@ -177,7 +177,7 @@ func (up *updater) runUpdate(ctx context.Context, id [16]byte, u *boundUpdate) (
 func (up *updater) runStep(ctx context.Context, t *meta.Table, step *change.Step, label string) (n change.Counts, err error) {
 	defer func() {
 		if err == nil { // or else a batch may still be running the step
-			up.warnOfValues(step.Converted())
+			up.warnAboutValues(step.Converted())
 		}
 	}()
 	if joined := up.txns.join(); !joined {
@@ -238,7 +238,7 @@ func (up *updater) findRows(ctx context.Context, id [16]byte, u *boundUpdate, tr
 	}
 	step, err := u.Found(ctx, out.rows, from)
 	if err == nil {
-		up.warnOfValues(step.Converted())
+		up.warnAboutValues(step.Converted())
 	}
 	return step, err
 }
@@ -258,7 +258,7 @@ func (up *updater) updateInBulk(ctx context.Context, lease *dispatch.Lease, u *b
 	if err := up.reader.withQuery(ctx, up.newID(), tr, func(r *dispatch.Query) error { return b.write(ctx, r) }); err != nil {
 		return n, err
 	}
-	up.warnOfValues(b.result)
+	up.warnAboutValues(b.result)
 	return change.Counts{Matched: b.result.Loaded, Changed: b.result.Loaded, Affected: b.result.Loaded}, lease.Wrote(b.outcome, b.result.Filtered)
 }
 

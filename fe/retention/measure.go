@@ -98,7 +98,9 @@ func (k *Keeper) measure(ctx context.Context, m *measurement, parts []*meta.Part
 			if r == nil && m.gap == nil {
 				m.gap = fmt.Errorf("retention does not count tablet %d, which cannot be measured: %w", tablet.ID, cmp.Or(failure, errors.New("no replica is up to date")))
 			}
-			c.bytes, c.grown, c.most = c.bytes+r.GetBytes(), c.grown+r.GetGrownBytes(), c.most+r.GetMostBytes()
+			c.bytes += r.GetBytes()
+			c.grown += r.GetGrownBytes()
+			c.most += r.GetMostBytes()
 			c.hasRows = c.hasRows || r.GetHasRows()
 			c.empty = c.empty && r.GetEmpty()
 			c.local = c.local && r.GetLocal()

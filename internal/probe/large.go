@@ -48,7 +48,9 @@ func (s *Prober[K, A]) pollLarge(ctx context.Context, target K, p *tracker[A]) {
 		if err == nil {
 			p.Narrow, p.wasNarrow = false, false
 		} else if errors.Is(err, context.DeadlineExceeded) && l.answers >= 2 && !p.Narrow {
-			p.Narrow, p.wasNarrow, p.Quiet = true, true, l.polls
+			p.Narrow = true
+			p.wasNarrow = true
+			p.Quiet = l.polls
 		}
 	default:
 	}

@@ -121,7 +121,8 @@ func (r *compactReader) eachLeaf(visit func(column string, numbers [7]int64)) {
 			present, missing = name, 1
 		}
 		children := max(numbers[5], 0)
-		if missing += children - 1; children == 0 {
+		missing += children - 1
+		if children == 0 {
 			visit(present, numbers)
 		}
 	})

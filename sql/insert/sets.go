@@ -46,7 +46,8 @@ func (d *Decoder) simpleSet(call *syntax.Call, t value.Type) []byte {
 		return []byte(sets.Empty)
 	default:
 		set, ok := maker.Append(d.scratch[:0], v.AppendText(nil))
-		if d.scratch = set; !ok && d.replaces() != "" {
+		d.scratch = set
+		if !ok && d.replaces() != "" {
 			return nil // the engine checks it as in an UPDATE
 		}
 		return set

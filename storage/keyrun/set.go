@@ -118,7 +118,9 @@ type Sizes struct{ All, Files, Live int64 }
 func (s *Set) Bytes() (n Sizes) {
 	var raw, dead int64
 	for _, r := range s.current() {
-		n.All, raw, dead = n.All+r.size, raw+r.raw, dead+r.replaced+r.deletes
+		n.All += r.size
+		raw += r.raw
+		dead += r.replaced + r.deletes
 		if !r.inline() {
 			n.Files += r.size
 		}

@@ -15,7 +15,7 @@ import (
 
 const tableSuffix = ".sst"
 
-// IOError reports whether the disk has failed a call. That may pass, so it is no damage.
+// IOError reports whether the disk has failed a call. Such an error may be temporary, so it does not count as corruption.
 func IOError(err error) bool { return errors.Is(err, syscall.EIO) }
 
 // errorPause keeps Pebble from spinning: it repeats some reads of its background work at once, however often they fail.

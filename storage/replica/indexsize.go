@@ -13,7 +13,9 @@ type indexSize struct {
 // noteFlushes takes the count of the root's flushes.
 func (s *indexSize) noteFlushes(flushes int64) {
 	if flushes != s.flushes {
-		s.logged, s.flushed, s.flushes = 0, s.flushed+s.logged, flushes
+		s.flushed += s.logged
+		s.logged = 0
+		s.flushes = flushes
 	}
 }
 

@@ -208,7 +208,8 @@ func (m *model) weigh(today day) {
 				c.replaced = min(max(c.replaced, d.counted(c)), int64(len(c.writes))*keyBytes)
 			}
 		}
-		if sum += d.counted(nil) + dayBytes; sum > m.maxBytes {
+		sum += d.counted(nil) + dayBytes
+		if sum > m.maxBytes {
 			m.excess = max(m.excess, min(of, today-1))
 		}
 	}
