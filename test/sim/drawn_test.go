@@ -51,6 +51,8 @@ type drawnTable struct {
 	reused int
 	// bulked counts the keys that bulk has returned.
 	bulked int64
+	// restores and drops count those that are not known to be over (see takeTurn).
+	restores, drops int
 	// demanded adds up the rows that audits have demanded.
 	demanded int
 }

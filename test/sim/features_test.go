@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"dorisgo/internal/retry"
 	"dorisgo/meta"
 )
 
@@ -136,14 +135,8 @@ var features = []*feature{
 	{name: "rewriting schema change", percent: 40, every: 15 * time.Second, act: func(_ context.Context, a actor) {
 		a.run("ALTER TABLE $table DISTRIBUTED BY HASH(k, part) BUCKETS %d", 1+a.rng.IntN(3))
 	}},
-	// A RESTORE while the table is in the bin creates a second table of its name, and the first one then expires as it should.
-	{name: "recycle bin", percent: 25, excludes: []string{"RESTORE"}, every: 15 * time.Second, trace: `RECOVER TABLE $table: ok`,
-		define: func(d *drawnTable, _ *rand.Rand) { d.chores = append(d.chores, "RECOVER TABLE $table") },
-		act: func(ctx context.Context, a actor) {
-			a.run("DROP TABLE $table")
-			retry.Sleep(ctx, upTo(a.rng, 5*time.Second))
-			a.run("RECOVER TABLE $table")
-		}},
+	{name: "recycle bin", percent: 25, every: 15 * time.Second, trace: `RECOVER TABLE $table: ok`, act: dropAndRecover,
+		define: func(d *drawnTable, _ *rand.Rand) { d.chores = append(d.chores, "RECOVER TABLE $table") }},
 	{name: "remote write", percent: 35, every: 500 * time.Millisecond, define: defineMetrics, act: sendSamples},
 	{name: "erasure of metrics", percent: 70, needs: []string{"remote write"}, every: 12 * time.Second, act: eraseMetrics},
 	{name: "REPLACE WITH TABLE", percent: 30, every: 2 * time.Second, act: swapTables},

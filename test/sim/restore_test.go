@@ -44,8 +44,13 @@ func (a actor) copyOfArchive() *change {
 
 // restoreArchive counts as acknowledged once it has seen its job finish. It knows the job by its timeout.
 func restoreArchive(ctx context.Context, a actor) {
+	d := a.table
+	over, ok := d.takeTurn(&d.restores, &d.drops)
+	if !ok {
+		return
+	}
 	a.dropArchive(" FORCE")
-	d, c := a.table, a.copyOfArchive()
+	c := a.copyOfArchive()
 	d.model.begin(c)
 	timeout := 3600 + c.id
 	err := a.client.exec(d.expand(fmt.Sprintf(`RESTORE SNAPSHOT $name.archive FROM $name_vault PROPERTIES ("timeout" = "%d")`, timeout)))
@@ -54,7 +59,42 @@ func restoreArchive(ctx context.Context, a actor) {
 		job, _ = a.client.query(d.expand(fmt.Sprint("SHOW RESTORE FROM $name WHERE Timeout = ", timeout)))
 	}
 	finished := job["State"] == "FINISHED"
-	d.end(c, finished, !finished && job["State"] != "CANCELLED" && !refused(err), describe(err)+" "+job["Status"])
+	inDoubt := !finished && job["State"] != "CANCELLED" && !refused(err)
+	d.end(c, finished, inDoubt, describe(err)+" "+job["Status"])
+	if !inDoubt {
+		over()
+	}
+}
+
+func dropAndRecover(ctx context.Context, a actor) {
+	d := a.table
+	over, ok := d.takeTurn(&d.drops, &d.restores)
+	if !ok {
+		return
+	}
+	drop, recovery := &change{what: a.feature}, &change{what: a.feature}
+	d.run(a.client, drop, "DROP TABLE $table")
+	retry.Sleep(ctx, upTo(a.rng, 5*time.Second))
+	d.run(a.client, recovery, "RECOVER TABLE $table")
+	if drop.refused || drop.acked && recovery.acked {
+		over()
+	}
+}
+
+// takeTurn keeps a RESTORE apart from the time that the table spends in the recycle bin. Then it would create
+// a second table of that name, as it should, but the model knows only one.
+func (d *drawnTable) takeTurn(mine, others *int) (over func(), ok bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if *others > 0 {
+		return nil, false
+	}
+	*mine++
+	return func() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		*mine--
+	}, true
 }
 
 // recoverArchive promises no rows, since the partition may have been emptied before it was dropped.
