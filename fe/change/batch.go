@@ -79,6 +79,9 @@ type batch struct {
 	// left counts the members that gave up, under Batcher.mu. The last one calls cancel.
 	left   int
 	cancel context.CancelFunc
+	// awaited counts the requests that have yet to come before returned is closed, under Batcher.mu. It is 0 until the batch has ended.
+	awaited  int
+	returned chan struct{}
 
 	reply *bepb.LoadReply
 	err   error
@@ -103,6 +106,17 @@ func (b *batch) add(m *member) {
 		if s.keys != nil {
 			b.keys += len(s.keys.ids)
 		}
+	}
+}
+
+// noteArrival counts a new request for the batch's tables.
+func (b *batch) noteArrival() {
+	if b.awaited == 0 {
+		return
+	}
+	b.awaited--
+	if b.awaited == 0 {
+		close(b.returned)
 	}
 }
 

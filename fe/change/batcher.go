@@ -3,7 +3,6 @@ package change
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -53,8 +52,16 @@ const (
 // that is silent. Its members then keep waiting alone, where they hold up nobody.
 const batchWait = 500 * time.Millisecond
 
+// After a batch, the next one waits for the clients that were just answered, for a small share of the time that the
+// batch took. Otherwise they would miss it, a frontend's clients would split into two groups that take turns, and each
+// statement would wait for twice as many leases. A wait below minLinger is not worth a timer.
+const (
+	lingerShare          = 16
+	minLinger, maxLinger = 500 * time.Microsecond, 20 * time.Millisecond
+)
+
 // Batcher commits the requests that wait for the same tables together. A request waits for
-// nothing but the batch before it. It is safe for concurrent use.
+// nothing but the batch before it, and briefly for that batch's clients. It is safe for concurrent use.
 type Batcher struct {
 	store Store
 	wg    sync.WaitGroup
@@ -64,14 +71,14 @@ type Batcher struct {
 
 	mu      sync.Mutex
 	waiting []*member
-	// running has the ids of the tables that a batch is working on.
-	running map[int64]bool
+	// running has the batch that is working on each table, by the table's id.
+	running map[int64]*batch
 }
 
 // NewBatcher returns a Batcher, which must be closed.
 func NewBatcher(store Store) *Batcher {
 	ctx, stop := context.WithCancel(context.Background())
-	return &Batcher{store: store, ctx: ctx, stop: stop, running: map[int64]bool{}}
+	return &Batcher{store: store, ctx: ctx, stop: stop, running: map[int64]*batch{}}
 }
 
 // Close ends the running batches and waits for them.
@@ -115,9 +122,14 @@ func (b *Batcher) enter(m *member) bool {
 	if b.ctx.Err() != nil {
 		return false
 	}
-	if b.waiting = append(b.waiting, m); !uses(m, b.running) {
-		b.schedule()
+	b.waiting = append(b.waiting, m)
+	for id := range m.tables {
+		if before := b.running[id]; before != nil {
+			before.noteArrival()
+			return true
+		}
 	}
+	b.schedule()
 	return true
 }
 
@@ -140,7 +152,10 @@ func (b *Batcher) leave(m *member) error {
 // schedule starts a batch for each member that can have its tables. None overtakes a member
 // that waits for one of them, or a request for several tables could wait for ever.
 func (b *Batcher) schedule() {
-	taken := maps.Clone(b.running)
+	taken := make(map[int64]bool, len(b.running))
+	for id := range b.running {
+		taken[id] = true
+	}
 	for i, m := range b.waiting {
 		if m.batch != nil {
 			continue
@@ -163,14 +178,13 @@ func (b *Batcher) start(next *batch) {
 	ctx, cancel := context.WithDeadline(b.ctx, next.deadline)
 	next.cancel = cancel
 	for id := range next.tables {
-		b.running[id] = true
+		b.running[id] = next
 	}
 	b.wg.Go(func() {
 		defer cancel()
+		began := time.Now()
 		next.run(ctx, b.store)
-		for _, m := range next.members {
-			close(m.done)
-		}
+		b.answer(next, min(time.Since(began)/lingerShare, maxLinger))
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		for id := range next.tables {
@@ -178,6 +192,26 @@ func (b *Batcher) start(next *batch) {
 		}
 		b.schedule()
 	})
+}
+
+// answer releases the members of a batch, and waits up to linger until as many new requests have come for its tables.
+func (b *Batcher) answer(done *batch, linger time.Duration) {
+	b.mu.Lock()
+	shared := len(done.members) > 1 || slices.ContainsFunc(b.waiting, func(m *member) bool { return uses(m, done.tables) })
+	waits := shared && done.err == nil && linger >= minLinger
+	if waits {
+		done.awaited, done.returned = len(done.members), make(chan struct{})
+	}
+	b.mu.Unlock()
+	for _, m := range done.members {
+		close(m.done)
+	}
+	if waits {
+		select {
+		case <-done.returned:
+		case <-time.After(linger):
+		}
+	}
 }
 
 // uses reports whether m needs one of the tables.

@@ -82,7 +82,7 @@ func TestNobodyWaitsUnseenBehindASlowRequest(t *testing.T) {
 		slow := w.commit(w.computing(untilEnd))
 		defer slow.cancel()
 		w.commit(w.count("t"))
-		time.Sleep(memberTime)
+		time.Sleep(memberTime + maxLinger)
 		synctest.Wait()
 		if n := len(w.batcher.waiting); n > 0 {
 			t.Errorf("%d requests have not asked for a lease", n)

@@ -58,12 +58,18 @@ func joins(stmt *syntax.Change) bool {
 	return len(stmt.From) > 1 || stmt.From[0] != syntax.Table(stmt.Target)
 }
 
-// ByKey is the statement's step if it names the keys of all rows that it can match, else nil.
+// NamesKeys reports whether the statement names the keys of all rows that it can match.
+func (u *Update) NamesKeys() bool {
+	f := u.formula
+	return f != nil && f.cond != nil && f.cond.Keys != nil
+}
+
+// ByKey is the statement's step if NamesKeys, else nil.
 func (u *Update) ByKey() *Step {
-	if f := u.formula; f != nil && f.cond != nil && f.cond.Keys != nil {
-		return u.step(u.newKeys().addAll(f.cond.Keys))
+	if !u.NamesKeys() {
+		return nil
 	}
-	return nil
+	return u.step(u.newKeys().addAll(u.formula.cond.Keys))
 }
 
 func (u *Update) step(keys *keySet) *Step {

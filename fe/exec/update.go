@@ -90,7 +90,10 @@ func (up *updater) bind(ctx context.Context, sql []byte) (*boundUpdate, error) {
 		stmt, err = change.Parse(string(sql), up.vars.DB, up.vars.NoBackslashEscapes())
 		return err
 	})
-	if err == nil {
+	byLease := err == nil && up.mayBindByLease(stmt)
+	if byLease {
+		err = up.user.CatchUpToWrite(ctx, true)
+	} else if err == nil {
 		err = up.user.CatchUp(ctx)
 	}
 	if err := cmp.Or(up.translator.checkModes(sql, nil), err); err != nil {
@@ -117,10 +120,20 @@ func (up *updater) bind(ctx context.Context, sql []byte) (*boundUpdate, error) {
 	case !change.OneTable(stmt) || stmt.OrderBy != nil || stmt.Limit != nil:
 		err = doriserr.New(doriserr.Unsupported, "DELETE from %s takes PARTITION and WHERE, and no other clause", modelName(u.table))
 	}
-	if err == nil && stmt.TooLong && (u.Update == nil || u.ByKey() == nil) {
+	if err == nil && stmt.TooLong && (u.Update == nil || !u.NamesKeys()) {
 		err = syntax.ErrTooLong
 	}
+	if err == nil && byLease && (u.Update == nil || !u.NamesKeys()) {
+		err = up.user.CatchUp(ctx) // its query may read other tables, which the table lease does not cover
+	}
 	return u, err
+}
+
+// mayBindByLease reports whether a catalog lease spares a statement the question to the leader. A change by key
+// that commits by itself reads only under its table lease, which shows all earlier commits.
+func (up *updater) mayBindByLease(stmt *syntax.Change) bool {
+	commitsAlone := up.txns.open == nil && up.vars.Autocommit()
+	return commitsAlone && stmt.Target.Partitions == nil && !up.vars.Bool("enable_strong_consistency_read") && up.srv.Catalog.HasLease()
 }
 
 // translateFor translates a query that finds the rows of u. The query names the table, and after a RENAME
@@ -276,7 +289,7 @@ func (up *updater) explain(ctx context.Context, id [16]byte, sql []byte) ([]stri
 			where = u.stmt.Where.Source().Text
 		}
 		return []string{head + " BY STORED PREDICATE", "  " + where}, nil
-	case u.ByKey() != nil:
+	case u.NamesKeys():
 		return []string{head + " BY KEY"}, nil
 	}
 	lines, err := up.reader.explain(ctx, id, sql, u.Query(0), false)

@@ -75,7 +75,7 @@ func TestTripsBetweenZones(t *testing.T) {
 			{"INSERT in sync_mode", sends(load{mode: synced}), [2]float64{2.5, 3.5}},
 			{"Stream Load", sends(load{mode: ungroup, stream: true}), [2]float64{2.5, 3.5}},
 			{"login", func(cl *client) error { cl.close(); return cl.call(cl.connect) }, [2]float64{0.1, 0.1}},
-			{"UPDATE", func(cl *client) error { return cl.increment(0) }, [2]float64{4, 7.3}},
+			{"UPDATE", func(cl *client) error { return cl.increment(0) }, [2]float64{4, 6.3}},
 		} {
 			for i, through := range []*node{c.leader(), c.followers()[0]} {
 				cl := c.clientOf(through)
@@ -89,6 +89,38 @@ func TestTripsBetweenZones(t *testing.T) {
 					c.problem("%s through %s takes %.1f trips, want at most %.1f", r.name, through.name, got, r.most[i])
 				}
 			}
+		}
+	})
+}
+
+// Each frontend gets one lease in each round, so an UPDATE waits for three leases of three to five trips, and not for six.
+func TestUpdatesFromAllZonesTakeTurns(t *testing.T) {
+	const clients, updates, mostTrips = 32, 8, 17
+	s := distant
+	s.commitTimeout = 5 * time.Millisecond
+	simulate(t, s, func(c *cluster) {
+		var running sync.WaitGroup
+		took := make([]time.Duration, clients)
+		for i := range clients {
+			cl := c.clientOf(c.fe[i%len(c.fe)])
+			running.Go(func() {
+				var began time.Time
+				for n := -2; n < updates; n++ { // the first ones open connections
+					if n == 0 {
+						began = time.Now()
+					}
+					if err := cl.increment(int64(i % 2)); err != nil {
+						c.problem("%s: %v", cl.name, err)
+					}
+				}
+				took[i] = time.Since(began)
+			})
+		}
+		running.Wait()
+		trips := float64(slices.Max(took)) / updates / float64(2*c.apart)
+		c.t.Logf("the slowest client waits for %.1f trips", trips)
+		if trips > mostTrips {
+			c.problem("an UPDATE of the slowest client takes %.1f trips, want at most %d", trips, mostTrips)
 		}
 	})
 }
