@@ -101,12 +101,18 @@ func servingDelay(h *fepb.FrontendHealth) time.Duration {
 // eligible reports whether a frontend could lead, and has run for long enough to know its delays.
 func eligible(h *fepb.FrontendHealth) bool { return h.GetCanLead() && h.DiskUs > 0 }
 
+// backendsToLead are those that would work with a frontend as their leader.
+func backendsToLead(h *fepb.FrontendHealth) []int64 {
+	return slices.Sorted(slices.Values(slices.Concat(h.Mutual, h.Starting)))
+}
+
 // asLeader says why other would be a clearly better leader than own. No chain of advantages leads back to its start.
 func (l layout) asLeader(own, other *fepb.FrontendHealth) advantage {
 	if !eligible(other) {
 		return none
 	}
-	switch tablets := l.compareCoverage(other.Mutual, own.Mutual); {
+	ours, theirs := backendsToLead(own), backendsToLead(other)
+	switch tablets := l.compareCoverage(theirs, ours); {
 	case !own.CanLead:
 		return ableToLead
 	case tablets > 0:
@@ -117,9 +123,9 @@ func (l layout) asLeader(own, other *fepb.FrontendHealth) advantage {
 		return faster
 	case delay(other) > delay(own) && probe.Slow(2*delay(other), 0):
 		return none // other is halfway to slow, and might have to hand back
-	case len(other.Mutual) > len(own.Mutual):
+	case len(theirs) > len(ours):
 		return moreBackends
-	case len(other.Mutual) == len(own.Mutual) && other.Linked > own.Linked:
+	case len(theirs) == len(ours) && other.Linked > own.Linked:
 		return moreFrontends
 	}
 	return none

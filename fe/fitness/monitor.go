@@ -29,6 +29,8 @@ const (
 	silentPolls, stalePolls = 6, 10
 	// patience is the number of polls for which a difference must last. Frontends notice a crash up to 3 s apart.
 	patience = 8
+	// startLife is longer than a backend takes to ask all frontends in turn.
+	startLife = 10 * time.Second
 	// layoutLife is how long the replica sets are used before all tablets are read again.
 	layoutLife = 10 * time.Second
 )
@@ -64,6 +66,24 @@ type Monitor struct {
 	unconfirmed atomic.Int64
 	// heard has the last report of each frontend that has called this one, by id.
 	heard sync.Map
+	// starts has the time at which each backend last asked to register, by id.
+	starts sync.Map
+}
+
+// NoteStart notes that a backend has asked this frontend to register it. One that cannot dial the leader never gets
+// far enough to answer pings, so only these requests show that another frontend would be a better leader for it.
+func (m *Monitor) NoteStart(backendID int64) { m.starts.Store(backendID, time.Now()) }
+
+// starting are the backends that have lately asked to register, and have not answered a ping since.
+func (m *Monitor) starting(usable []int64) (ids []int64) {
+	for id, at := range m.starts.Range {
+		if time.Since(at.(time.Time)) > startLife || slices.Contains(usable, id.(int64)) {
+			m.starts.CompareAndDelete(id, at)
+		} else {
+			ids = append(ids, id.(int64))
+		}
+	}
+	return ids
 }
 
 type report struct {
@@ -232,7 +252,7 @@ func (m *Monitor) measure(links map[peer.Node]probe.Reading[*fepb.FrontendHealth
 	self, reach := m.Node.ID(), m.Reach()
 	own := &fepb.FrontendHealth{
 		Usable: reach.Usable, Mutual: reach.Mutual, BackendDelayUs: reach.Delay.Microseconds(), DiskUs: disk.RoundTrip.Microseconds(), DiskHangs: disk.Silent,
-		SlowBackends: reach.Slow, SlowFrontends: slowLinks(links),
+		Starting: m.starting(reach.Usable), SlowBackends: reach.Slow, SlowFrontends: slowLinks(links),
 	}
 	if m.Notices != nil {
 		own.SenderNotices = m.Notices()

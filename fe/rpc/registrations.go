@@ -5,11 +5,21 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
 
 // longestFlight is how late a request may arrive. It also bounds the wait of a backend whose clock was set back.
 const longestFlight = 30 * time.Second
+
+// noteStart reports a known backend that wants to register. Followers do so too, since it may be unable to reach the leader.
+func (s *Server) noteStart(uuid string) {
+	var known *meta.Backend
+	s.node.View(func(st *meta.State) { known = st.BackendByUUID(uuid) })
+	if known != nil && s.cfg.NoteStart != nil {
+		s.cfg.NoteStart(known.ID)
+	}
+}
 
 // registrations has the last registration of each backend at this frontend. The request of a process that has died may
 // arrive after that of its successor. It would get the newer boot epoch, and the running process would have to end.

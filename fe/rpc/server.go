@@ -67,6 +67,8 @@ type Config struct {
 	NoteWriter func(tableID int64)
 	// Unfit is why backends should follow the catalog of another FE; nil is never.
 	Unfit func() error
+	// NoteStart hears of each backend that asks to register. It may be nil.
+	NoteStart func(backendID int64)
 	// GrantLease is that of raftfsm.Node.
 	GrantLease func() bool
 	// Log may be nil. Backends are then not asked what they remember of the log.
@@ -176,6 +178,7 @@ func requestID(b []byte) (id [16]byte) {
 
 // Register makes a starting BE known and gives it a boot epoch.
 func (s *Server) Register(ctx context.Context, r *fepb.RegisterRequest) (*fepb.RegisterReply, error) {
+	s.noteStart(r.Uuid)
 	if err := s.lead(); err != nil {
 		return nil, err
 	}

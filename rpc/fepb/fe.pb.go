@@ -1047,6 +1047,8 @@ type FrontendHealth struct {
 	SlowBackends  []int64         `protobuf:"varint,11,rep,packed,name=slow_backends,json=slowBackends,proto3" json:"slow_backends,omitempty"`
 	SlowFrontends []string        `protobuf:"bytes,12,rep,name=slow_frontends,json=slowFrontends,proto3" json:"slow_frontends,omitempty"`
 	SenderNotices []*SenderNotice `protobuf:"bytes,13,rep,name=sender_notices,json=senderNotices,proto3" json:"sender_notices,omitempty"`
+	// Starting are the backends that have just asked it to register them. They answer no pings yet.
+	Starting      []int64 `protobuf:"varint,14,rep,packed,name=starting,proto3" json:"starting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1168,6 +1170,13 @@ func (x *FrontendHealth) GetSlowFrontends() []string {
 func (x *FrontendHealth) GetSenderNotices() []*SenderNotice {
 	if x != nil {
 		return x.SenderNotices
+	}
+	return nil
+}
+
+func (x *FrontendHealth) GetStarting() []int64 {
+	if x != nil {
+		return x.Starting
 	}
 	return nil
 }
@@ -7436,7 +7445,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\vflight_port\x18\x11 \x01(\x05R\n" +
 	"flightPort\x12&\n" +
 	"\x04site\x18\x12 \x01(\v2\x12.dorisgo.fepb.SiteR\x04site\x124\n" +
-	"\x06health\x18\x13 \x01(\v2\x1c.dorisgo.fepb.FrontendHealthR\x06health\"\xc8\x03\n" +
+	"\x06health\x18\x13 \x01(\v2\x1c.dorisgo.fepb.FrontendHealthR\x06health\"\xe4\x03\n" +
 	"\x0eFrontendHealth\x12\x16\n" +
 	"\x06usable\x18\x01 \x03(\x03R\x06usable\x12\x16\n" +
 	"\x06mutual\x18\x02 \x03(\x03R\x06mutual\x12(\n" +
@@ -7452,7 +7461,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	" \x01(\bR\acanLead\x12#\n" +
 	"\rslow_backends\x18\v \x03(\x03R\fslowBackends\x12%\n" +
 	"\x0eslow_frontends\x18\f \x03(\tR\rslowFrontends\x12A\n" +
-	"\x0esender_notices\x18\r \x03(\v2\x1a.dorisgo.fepb.SenderNoticeR\rsenderNotices\"4\n" +
+	"\x0esender_notices\x18\r \x03(\v2\x1a.dorisgo.fepb.SenderNoticeR\rsenderNotices\x12\x1a\n" +
+	"\bstarting\x18\x0e \x03(\x03R\bstarting\"4\n" +
 	"\x04Site\x12\x12\n" +
 	"\x04zone\x18\x01 \x01(\tR\x04zone\x12\x18\n" +
 	"\amachine\x18\x02 \x01(\tR\amachine\"I\n" +

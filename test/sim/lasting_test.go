@@ -65,6 +65,8 @@ func (c *cluster) roles() map[string][]*node {
 func lastingCases() map[string]func(*cluster) {
 	cases := map[string]func(*cluster){
 		"nobody/sound": func(*cluster) {},
+		"leader-to-backends/refused-while-they-start": func(c *cluster) { restartBackendsBehind(c, c.refuse) },
+		"leader-to-backends/silent-while-they-start":  func(c *cluster) { restartBackendsBehind(c, c.cut) },
 		"follower-to-all/slow-with-its-disk": func(c *cluster) {
 			sick := c.roles()["follower"][0]
 			linkFaults[len(linkFaults)-1].between(c, sick, c.nodes())
@@ -86,6 +88,16 @@ func lastingCases() map[string]func(*cluster) {
 		}
 	}
 	return cases
+}
+
+// restartBackendsBehind restarts all backends with a fault on their way to the leader.
+func restartBackendsBehind(c *cluster, fault func(from *node, to ...*node)) {
+	leader := c.leader()
+	for _, n := range c.be {
+		n.kill()
+		fault(n, leader)
+		n.start()
+	}
 }
 
 // lasting are cheap settings, since there are many cases.
