@@ -105,7 +105,7 @@ func TestOneTableOnAllBackends(t *testing.T) {
 	s.eventually(time.Minute, "SELECT name, COUNT(*), SUM(n) FROM t GROUP BY name ORDER BY name", "n0,20,570", "n1,20,590", "n2,20,610")
 	// A backend writes to no other that its own catalog calls dead.
 	for i, b := range c.BEs {
-		if !poll(t, time.Minute, func() bool { return b.Node.Catalog.Alive() == len(c.BEs) }) {
+		if !poll(t, time.Minute, func() bool { return b.Node.Catalog.Live() == len(c.BEs) }) {
 			t.Fatalf("BE %d does not hear that BE %d is back", i, down)
 		}
 	}
