@@ -1,5 +1,5 @@
 // Package fitness compares a frontend's links and disk with those of the other frontends. A frontend that is clearly
-// worse off gives up its leadership and its clients (docs/internals/protocol/cluster.md#sick-frontends).
+// worse off gives up its leadership and its clients (docs/internals/protocol/cluster.md#unhealthy-frontends).
 package fitness
 
 import (
