@@ -1,14 +1,14 @@
 package conf
 
+import "dorisgo/internal/spell"
+
 // nearest is the key that is most like name, if any is like it at all.
 func (k *Keys) nearest(name string) string {
-	best, at := "", max(2, len(name)/3)+1
+	var keys []string
 	for _, f := range k.fields {
-		if d := distance(name, f.Key); d < at {
-			best, at = f.Key, d
-		}
+		keys = append(keys, f.Key)
 	}
-	return best
+	return spell.Nearest(name, keys)
 }
 
 // mistyped reports whether an unknown key of a file is one of this role with up to
@@ -16,27 +16,5 @@ func (k *Keys) nearest(name string) string {
 // catalog, for meta_dir.
 func (k *Keys) mistyped(name string) bool {
 	near := k.nearest(name)
-	return near != "" && distance(name, near) <= 2
-}
-
-// distance is the number of letters to put in, take out or change to make b
-// of a.
-func distance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := diagonal
-			if a[i] != b[j] {
-				cost++
-			}
-			diagonal = row[j+1]
-			row[j+1] = min(cost, diagonal+1, row[j]+1)
-		}
-	}
-	return row[len(b)]
+	return near != "" && spell.Distance(name, near) <= 2
 }

@@ -57,6 +57,8 @@ type Place struct {
 	Heard       func() (frontends []string, inUse string)
 	ListenFirst time.Duration
 	NewCluster  bool
+	// AwaitsBackend keeps clients out until BackendStarted is called.
+	AwaitsBackend bool
 	// ConfFile is the file that the configuration came from, for the commands that errors name; it may be empty.
 	ConfFile string
 	// Memory is what the process may use, in bytes; 0 is the machine's memory.

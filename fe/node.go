@@ -373,6 +373,7 @@ func (n *Node) wire(members *member.Members) {
 	})
 	cfg.Protocol.Number, cfg.Protocol.Version, cfg.Protocol.Allowance = n.number, n.catalog.Version, n.Exec.Allowance
 	n.readiness = &readiness{leaderless: n.Raft.Leaderless, waits: n.waits, unfit: n.fitness.Unfit}
+	n.readiness.awaitsBackend.Store(cfg.AwaitsBackend)
 	cfg.Protocol.Audit = n.audit
 	n.MySQL = mysql.New(loginGate{n.Exec, n.readiness}, cfg.Protocol)
 	n.facts.Processes = n.MySQL

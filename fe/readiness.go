@@ -33,7 +33,14 @@ type readiness struct {
 	unfit func() error
 	// joined says that it knows its cluster and has caught up with it.
 	joined, stopping atomic.Bool
+	// awaitsBackend is set while a new standalone could not create a table.
+	awaitsBackend atomic.Bool
 }
+
+var errAwaitsBackend = doriserr.New(doriserr.Stopping, "this standalone is still starting its backend: try again in a moment")
+
+// BackendStarted lets in the clients that Place.AwaitsBackend has kept out.
+func (n *Node) BackendStarted() { n.readiness.awaitsBackend.Store(false) }
 
 // ready is nil if new clients should come here.
 func (s *readiness) ready() error {
@@ -42,6 +49,8 @@ func (s *readiness) ready() error {
 		return doriserr.New(doriserr.Stopping, "this frontend is stopping")
 	case !s.joined.Load():
 		return doriserr.New(doriserr.Stopping, "this frontend has not joined its cluster yet: %s", s.waits())
+	case s.awaitsBackend.Load():
+		return errAwaitsBackend
 	case t >= unreadyAfter:
 		return doriserr.New(doriserr.Stopping, "this frontend has not heard from the leader for %s", t.Truncate(time.Second))
 	}
@@ -61,6 +70,9 @@ func (n *Node) waits() string {
 func (s *readiness) open() error {
 	if !s.joined.Load() {
 		return doriserr.New(doriserr.Stopping, "this frontend has not joined its cluster yet: connect to another frontend, or try again")
+	}
+	if s.awaitsBackend.Load() {
+		return errAwaitsBackend
 	}
 	if t := s.leaderless(); t >= closedAfter {
 		return doriserr.New(doriserr.Stopping,

@@ -136,7 +136,8 @@ func Start(ctx context.Context, cfg Config) (_ *Standalone, err error) {
 	listeners.All = append(listeners.All, feListener, beListener)
 	s.FE, err = fe.New(ctx, cfg.FE, fe.Place{
 		Host: cfg.Host, RaftAddr: raftName, RaftListener: pipes.Listen(raftName), RPC: feListener, RPCPort: feRPC, MySQL: my, HTTP: feHTTP, HTTPS: feHTTPS, Flight: flight,
-		Pool: pool(), Memory: cfg.BE.ProcessMemory.Bytes(machine.Memory()), Audit: cfg.Audit, Version: cfg.Version, Logger: cfg.Logger.With("node", "fe"),
+		AwaitsBackend: !raftfsm.Exists(cfg.FE.MetaDir.Get()),
+		Pool:          pool(), Memory: cfg.BE.ProcessMemory.Bytes(machine.Memory()), Audit: cfg.Audit, Version: cfg.Version, Logger: cfg.Logger.With("node", "fe"),
 	})
 	if err != nil {
 		return nil, err
@@ -154,6 +155,7 @@ func Start(ctx context.Context, cfg Config) (_ *Standalone, err error) {
 		return nil, err
 	}
 	s.FE.Backends.SetLocal(s.BE.ID, s.BE)
+	s.FE.BackendStarted()
 	return s, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 )
 
@@ -16,7 +17,7 @@ import (
 // is asked.
 type Refusal struct {
 	// Code is the answer's, or else the HTTP status: 401 without a login or privilege, 404
-	// without the database, the table or the route.
+	// without the database, the table or the route. It is 421 if every endpoint is a MySQL port.
 	Code int
 	Text string
 	// Route says that the server does not know the question: it is a backend, an older
@@ -125,6 +126,9 @@ func (c *Client) ask(ctx context.Context, route string, data any) error {
 	if unknown != nil {
 		return unknown
 	}
+	if !slices.ContainsFunc(errs, func(err error) bool { return !errors.Is(err, errMySQLPort) }) {
+		return &Refusal{Code: http.StatusMisdirectedRequest, Text: errors.Join(errs...).Error()}
+	}
 	return errors.Join(errs...)
 }
 
@@ -141,6 +145,9 @@ func (c *Client) askAt(ctx context.Context, at string, data any) error {
 		}
 		c.sign(req)
 		res, err := c.http.Do(req)
+		if errors.Is(err, errMySQLPort) {
+			return fmt.Errorf("%s: %w", req.URL.Host, errMySQLPort)
+		}
 		if err != nil {
 			return fmt.Errorf("no answer from %s: %w", req.URL.Host, plain(err))
 		}

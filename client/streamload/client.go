@@ -80,7 +80,7 @@ func New(o Options) (*Client, error) {
 		n := max(2, o.Connections)
 		t = &http.Transport{
 			Proxy:                 http.ProxyFromEnvironment,
-			DialContext:           (&net.Dialer{Timeout: dialTime, KeepAlive: 15 * time.Second}).DialContext,
+			DialContext:           dial,
 			TLSClientConfig:       o.TLS,
 			TLSHandshakeTimeout:   dialTime,
 			ExpectContinueTimeout: continueTime,

@@ -162,3 +162,24 @@ func TestVerdicts(t *testing.T) {
 		}
 	}
 }
+
+func TestAMySQLPortIsRefusedAtOnce(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	go func() {
+		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			io.WriteString(c, "\x4a\x00\x00\x00\x0a5.7.99\x00")
+			io.Copy(io.Discard, c)
+			c.Close()
+		}
+	}()
+	for _, scheme := range []string{"http://", "https://"} {
+		_, err := newClient(t, scheme+l.Addr().String()).Columns(t.Context())
+		if r, ok := errors.AsType[*Refusal](err); !ok || r.Route || !strings.Contains(r.Text, "HTTP port") {
+			t.Errorf("%s: %v", scheme, err)
+		}
+	}
+}

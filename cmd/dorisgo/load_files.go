@@ -55,6 +55,8 @@ func (l *loadFiles) findColumns(ctx context.Context) error {
 		return &bulkload.StopError{Err: fmt.Errorf("%w. Name frontends that run with --url or --host", err), Passing: true}
 	case refusal.Login && !t.loginInHeader, t.dryRun && refusal.Code == http.StatusUnauthorized: // each further request would count towards a block
 		return &bulkload.StopError{Err: fmt.Errorf("%w. Give the user with --user, and the password in DORISGO_PASSWORD or --password-file", err)}
+	case refusal.Code == http.StatusMisdirectedRequest && !refusal.Route:
+		return &bulkload.StopError{Err: err}
 	case refusal.Route || refusal.Code != http.StatusNotFound:
 		return nil // the load tells of a missing privilege, and needs no columns
 	case !t.create && !t.dryRun:

@@ -114,7 +114,7 @@ func (s *Server) checkTablets(st *ddl.AdminCheckTablets) error {
 	kind := ""
 	for _, p := range st.Properties {
 		if !strings.EqualFold(p.Key, "type") {
-			return doriserr.New(doriserr.Analysis, "Unknown property: %s", p.Key)
+			return doriserr.New(doriserr.Analysis, "Unknown property: %s, must be type", p.Key)
 		}
 		kind = p.Value
 	}

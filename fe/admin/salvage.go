@@ -71,7 +71,7 @@ func (s *Server) Salvage(ctx context.Context, user *access.User, st *ddl.AdminSa
 func acceptsLoss(props []ddl.Property) (accept bool, err error) {
 	for _, p := range props {
 		if !strings.EqualFold(p.Key, "accept_loss") {
-			return false, doriserr.New(doriserr.Analysis, "Unknown property: %s", p.Key)
+			return false, doriserr.New(doriserr.Analysis, "Unknown property: %s, must be accept_loss", p.Key)
 		}
 		accept = strings.EqualFold(p.Value, "true")
 		if !accept && !strings.EqualFold(p.Value, "false") {

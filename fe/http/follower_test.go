@@ -42,7 +42,7 @@ func TestFollowersAnswer(t *testing.T) {
 			}
 			w.send("PUT /api/db/" + tt.table + "/_stream_load?a=%26 HTTP/1.1\r\nHost: fe1\r\n" + tt.headers + body)
 			_, header, answer := w.answer()
-			if got := header["location"] + answer; got != "http://"+tt.want+"/api/db/"+tt.table+"/_stream_load?a=%26" && !strings.Contains(answer, tt.want) {
+			if got := header["location"]; got != "http://"+tt.want+"/api/db/"+tt.table+"/_stream_load?a=%26" && !strings.Contains(answer, tt.want) {
 				t.Errorf("%q, want %s", got, tt.want)
 			}
 		})
@@ -71,5 +71,12 @@ func TestLoadBalancer(t *testing.T) {
 				t.Errorf("%q %s, want %s", header["location"], body, tt.want)
 			}
 		})
+	}
+}
+
+func TestARedirectTellsCurlWhatToDo(t *testing.T) {
+	res, body := ask(t, "PUT", "http://"+start(t, &fakeFrontend{}, 0)+"/api/db/t3/_stream_load", "root", "", nil)
+	if res.StatusCode != 307 || !strings.Contains(body, "--location-trusted") {
+		t.Errorf("%s: %q", res.Status, body)
 	}
 }

@@ -1,8 +1,10 @@
 package fehttp
 
 import (
+	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 
@@ -152,9 +154,13 @@ func redirect(w http.ResponseWriter, scheme string, login *url.Userinfo, to Endp
 	}
 	w.Header().Set("Location", scheme+"://"+authority+uri)
 	w.Header().Set("Content-Type", "text/html;charset=UTF-8")
-	w.Header().Set("Content-Length", "0")
+	w.Header().Set("Content-Length", strconv.Itoa(len(followRedirect)))
 	w.WriteHeader(http.StatusTemporaryRedirect)
+	_, _ = io.WriteString(w, followRedirect) // a client that is gone needs no answer
 }
+
+// followRedirect is the body of a redirect. Without one, curl would print nothing and exit with 0.
+const followRedirect = "Nothing was done yet: follow this redirect. With curl, add --location-trusted.\n"
 
 // target is the path and query of a request line as they were sent, also of the
 // absolute form that proxies send.

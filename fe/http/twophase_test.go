@@ -2,6 +2,7 @@ package fehttp
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"dorisgo/meta"
@@ -26,7 +27,7 @@ func TestSecondPhaseIsRedirected(t *testing.T) {
 		f := &fakeFrontend{route: tt.route}
 		addr := start(t, f, 0)
 		res, body := ask(t, "PUT", "http://"+addr+tt.path, "root", "", nil, tt.headers...)
-		if res.StatusCode != tt.status || res.Header.Get("Location") != tt.location || body != tt.body {
+		if res.StatusCode != tt.status || res.Header.Get("Location") != tt.location || strings.TrimSuffix(body, followRedirect) != tt.body {
 			t.Errorf("%s: %d, %q, %s", tt.name, res.StatusCode, res.Header.Get("Location"), body)
 		}
 		if f.asked.Mode != meta.OffMode {

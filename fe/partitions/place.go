@@ -4,6 +4,7 @@ package partitions
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"dorisgo/doriserr"
@@ -129,8 +130,12 @@ func (m *Maker) CheckDecommission(leaving ...*meta.Backend) (err error) {
 // checkReplicas refuses more replicas than there are backends that can take
 // them.
 func checkReplicas(num int32, available int) error {
-	if int(num) > available {
-		return doriserr.New(doriserr.Analysis, "replication num should be less than the number of available backends. replication num is %d, available backend num is %d", num, available)
+	if int(num) <= available {
+		return nil
 	}
-	return nil
+	fix := fmt.Sprintf(`set the property "replication_num" = "%d", or start more backends`, available)
+	if available == 0 {
+		fix = "start a backend, or wait until it is ready"
+	}
+	return doriserr.New(doriserr.Analysis, "replication num should be less than the number of available backends. replication num is %d, available backend num is %d: %s", num, available, fix)
 }

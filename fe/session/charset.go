@@ -51,7 +51,7 @@ func checkCollation(name, text string) (string, error) {
 	lower := strings.ToLower(text)
 	set, _, _ := strings.Cut(lower, "_")
 	if !slices.Contains(charsets, set) {
-		return "", errWrongValue(name, text)
+		return "", errWrongValue(name, text, "a collation such as "+Collation)
 	}
 	return lower, nil
 }

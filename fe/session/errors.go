@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/spell"
 )
 
 // Error is an error of SET whose MySQL code no other package uses.
@@ -20,15 +21,19 @@ func (e *Error) Error() string { return e.text }
 func (e *Error) MySQLError() (code uint16, state string) { return e.code, e.state }
 
 func errUnknown(name string) error {
-	return doriserr.New(doriserr.UnknownVariable, "Unknown system variable '%s'", name)
+	names := make([]string, len(variables))
+	for i, v := range variables {
+		names[i] = v.Name
+	}
+	return doriserr.New(doriserr.UnknownVariable, "Unknown system variable '%s'%s", name, spell.Suggest(name, names))
 }
 
-func errWrongValue(name, val string) error {
-	return doriserr.New(doriserr.WrongVariableValue, "Variable '%s' can't be set to the value of '%s'", name, val)
+func errWrongValue(name, val, expected string) error {
+	return doriserr.New(doriserr.WrongVariableValue, "Variable '%s' can't be set to the value of '%s': expected %s", name, val, expected)
 }
 
-func errWrongType(name string) error {
-	return &Error{1232, "42000", fmt.Sprintf("Incorrect argument type to variable '%s'", name)}
+func errWrongType(name, expected string) error {
+	return &Error{1232, "42000", fmt.Sprintf("Incorrect argument type to variable '%s': expected %s", name, expected)}
 }
 
 func errReadOnly(name string) error {
@@ -44,9 +49,9 @@ func errGlobalOnly(name string) error {
 }
 
 func errTimeZone(name string) error {
-	return &Error{1298, "HY000", fmt.Sprintf("Unknown or incorrect time zone: '%s'", name)}
+	return &Error{1298, "HY000", fmt.Sprintf("Unknown or incorrect time zone: '%s': expected a name such as 'Europe/Berlin' or an offset such as '+02:00'", name)}
 }
 
 func errCharset(name string) error {
-	return &Error{1115, "42000", fmt.Sprintf("Unknown character set: '%s'", name)}
+	return &Error{1115, "42000", fmt.Sprintf("Unknown character set: '%s': expected %s", name, Charset)}
 }

@@ -73,7 +73,7 @@ func CheckGlobal(name string, val Value) (stored string, err error) {
 	}
 	text, null := val.Text()
 	if null {
-		return "", errWrongValue(v.Name, "NULL")
+		return "", errWrongValue(v.Name, "NULL", v.expected())
 	}
 	return text, nil
 }

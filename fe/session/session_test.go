@@ -49,38 +49,39 @@ func TestSet(t *testing.T) {
 	}{
 		{"group_commit", String("ASYNC_mode"), "async_mode", 0},
 		{"GROUP_COMMIT", String("sync_mode"), "sync_mode", 0},
-		{"group_commit", String("bogus"), "Variable 'group_commit' can't be set to the value of 'bogus'", 1231},
-		{"group_commit", Int(1), "Variable 'group_commit' can't be set to the value of '1'", 1231},
-		{"group_commit", Null, "Variable 'group_commit' can't be set to the value of 'NULL'", 1231},
+		{"group_commit", String("bogus"), "Variable 'group_commit' can't be set to the value of 'bogus': expected one of off_mode, sync_mode, async_mode", 1231},
+		{"group_commit", Int(1), "Variable 'group_commit' can't be set to the value of '1': expected one of off_mode, sync_mode, async_mode", 1231},
+		{"group_commit", Null, "Variable 'group_commit' can't be set to the value of 'NULL': expected one of off_mode, sync_mode, async_mode", 1231},
 		{"nope", Int(1), "Unknown system variable 'nope'", 1193},
+		{"group_comit", Int(1), "Unknown system variable 'group_comit': did you mean group_commit?", 1193},
 		{"license", String("8"), "Variable 'license' is a read only variable", 1238},
 		{"init_connect", String(""), "Variable 'init_connect' is a GLOBAL variable and should be set with SET GLOBAL", 1229},
 		{"autocommit", String("OFF"), "0", 0},
 		{"autocommit", Bool(true), "1", 0},
-		{"autocommit", Int(2), "Variable 'autocommit' can't be set to the value of '2'", 1231},
+		{"autocommit", Int(2), "Variable 'autocommit' can't be set to the value of '2': expected ON or OFF", 1231},
 		{"wait_timeout", Int(5), "5", 0},
 		{"wait_timeout", String("7"), "7", 0},
-		{"wait_timeout", Int(0), "Variable 'wait_timeout' can't be set to the value of '0'", 1231},
-		{"wait_timeout", String("soon"), "Incorrect argument type to variable 'wait_timeout'", 1232},
-		{"insert_visible_timeout_ms", Int(999), "Variable 'insert_visible_timeout_ms' can't be set to the value of '999'", 1231},
+		{"wait_timeout", Int(0), "Variable 'wait_timeout' can't be set to the value of '0': expected an integer from 1 to 31536000", 1231},
+		{"wait_timeout", String("soon"), "Incorrect argument type to variable 'wait_timeout': expected an integer from 1 to 31536000", 1232},
+		{"insert_visible_timeout_ms", Int(999), "Variable 'insert_visible_timeout_ms' can't be set to the value of '999': expected an integer from 1000 to 2147483647", 1231},
 		{"sql_select_limit", String("18446744073709551615"), "9223372036854775807", 0},
 		{"insert_max_filter_ratio", String("0.5"), "0.5", 0},
-		{"insert_max_filter_ratio", Float(1.5), "Variable 'insert_max_filter_ratio' can't be set to the value of '1.5'", 1231},
+		{"insert_max_filter_ratio", Float(1.5), "Variable 'insert_max_filter_ratio' can't be set to the value of '1.5': expected a number from 0 to 1", 1231},
 		{"sql_mode", String("strict_trans_tables, NO_BACKSLASH_ESCAPES"), "STRICT_TRANS_TABLES,NO_BACKSLASH_ESCAPES", 0},
 		{"sql_mode", String(""), "", 0},
-		{"sql_mode", String("LAX"), "Variable 'sql_mode' can't be set to the value of 'LAX'", 1231},
+		{"sql_mode", String("LAX"), "Variable 'sql_mode' can't be set to the value of 'LAX': expected modes that MySQL knows, and LAX is none", 1231},
 		{"time_zone", String("+8:00"), "+08:00", 0},
 		{"time_zone", String("-13:59"), "-13:59", 0},
-		{"time_zone", String("+14:01"), "Unknown or incorrect time zone: '+14:01'", 1298},
+		{"time_zone", String("+14:01"), "Unknown or incorrect time zone: '+14:01': expected a name such as 'Europe/Berlin' or an offset such as '+02:00'", 1298},
 		{"time_zone", String("Europe/Berlin"), "Europe/Berlin", 0},
 		{"time_zone", String("CST"), "Asia/Shanghai", 0},
-		{"time_zone", String("../etc/passwd"), "Unknown or incorrect time zone: '../etc/passwd'", 1298},
-		{"time_zone", String(""), "Unknown or incorrect time zone: ''", 1298},
+		{"time_zone", String("../etc/passwd"), "Unknown or incorrect time zone: '../etc/passwd': expected a name such as 'Europe/Berlin' or an offset such as '+02:00'", 1298},
+		{"time_zone", String(""), "Unknown or incorrect time zone: '': expected a name such as 'Europe/Berlin' or an offset such as '+02:00'", 1298},
 		{"character_set_results", Null, "NULL", 0},
 		{"character_set_client", String("UTF8"), "utf8", 0},
-		{"character_set_client", String("klingon"), "Unknown character set: 'klingon'", 1115},
+		{"character_set_client", String("klingon"), "Unknown character set: 'klingon': expected utf8mb4", 1115},
 		{"transaction_isolation", String("read-committed"), "READ-COMMITTED", 0},
-		{"exec_mem_limit", Int(0), "Variable 'exec_mem_limit' can't be set to the value of '0'", 1231},
+		{"exec_mem_limit", Int(0), "Variable 'exec_mem_limit' can't be set to the value of '0': expected an integer from 1 to 1125899906842624", 1231},
 	} {
 		s := newSession(t, nil)
 		before, _ := s.Get(tt.name)
@@ -101,6 +102,16 @@ func TestSet(t *testing.T) {
 		}
 		if err != nil || text != tt.want {
 			t.Errorf("SET %s = %v: %q, %v; want %q", tt.name, tt.val, text, err, tt.want)
+		}
+	}
+}
+
+func TestEachRefusalNamesTheAllowedValues(t *testing.T) {
+	for _, v := range variables {
+		for _, val := range []Value{Null, String("?"), Int(-7)} {
+			if _, err := v.Convert(val); err != nil && !strings.Contains(err.Error(), ": expected ") {
+				t.Errorf("%s: %v", v.Name, err)
+			}
 		}
 	}
 }

@@ -1,8 +1,11 @@
 package session
 
 import (
+	"maps"
 	"slices"
 	"strings"
+
+	"dorisgo/internal/spell"
 )
 
 // Mode is a set of the flags of sql_mode that statements look at.
@@ -91,7 +94,7 @@ func checkSQLMode(name, text string) (string, error) {
 		switch _, known := sqlModes[flag]; {
 		case flag == "", slices.Contains(kept, flag):
 		case !known:
-			return "", errWrongValue(name, text)
+			return "", errWrongValue(name, text, "modes that MySQL knows, and "+flag+" is none"+spell.Suggest(flag, slices.Sorted(maps.Keys(sqlModes))))
 		default:
 			kept = append(kept, flag)
 		}

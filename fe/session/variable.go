@@ -2,6 +2,7 @@ package session
 
 import (
 	"errors"
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -107,7 +108,7 @@ func (v *Variable) Convert(val Value) (Value, error) {
 		if v.Nullable {
 			return Null, nil
 		}
-		return Null, errWrongValue(v.Name, "NULL")
+		return Null, errWrongValue(v.Name, "NULL", v.expected())
 	}
 	switch v.Default.Kind {
 	case BoolValue:
@@ -124,13 +125,35 @@ func (v *Variable) Convert(val Value) (Value, error) {
 				return String(e), nil
 			}
 		}
-		return Null, errWrongValue(v.Name, text)
+		return Null, errWrongValue(v.Name, text, v.expected())
 	}
 	if v.check != nil {
 		stored, err := v.check(v.Name, text)
 		return String(stored), err
 	}
 	return String(text), nil
+}
+
+// expected describes the values that Convert takes.
+func (v *Variable) expected() string {
+	var bounds string
+	if v.Min != 0 || v.Max != 0 {
+		bounds = fmt.Sprintf(" from %.0f to %.0f", v.Min, v.Max)
+	}
+	if v.Max >= 1<<53 { // as a float, such a bound is not exact
+		bounds = fmt.Sprintf(" of at least %.0f", v.Min)
+	}
+	switch {
+	case v.Enum != nil:
+		return "one of " + strings.Join(v.Enum, ", ")
+	case v.Default.Kind == BoolValue:
+		return "ON or OFF"
+	case v.Default.Kind == IntValue:
+		return "an integer" + bounds
+	case v.Default.Kind == FloatValue:
+		return "a number" + bounds
+	}
+	return "a string"
 }
 
 func (v *Variable) toBool(val Value) (Value, error) {
@@ -141,7 +164,7 @@ func (v *Variable) toBool(val Value) (Value, error) {
 	case "0", "off", "false", "no":
 		return Bool(false), nil
 	}
-	return Null, errWrongValue(v.Name, text)
+	return Null, errWrongValue(v.Name, text, v.expected())
 }
 
 func (v *Variable) toInt(val Value) (Value, error) {
@@ -155,10 +178,10 @@ func (v *Variable) toInt(val Value) (Value, error) {
 		// MySQL's "no limit" is the unsigned maximum, which clients send back;
 		// n is the signed one now.
 	case err != nil:
-		return Null, errWrongType(v.Name)
+		return Null, errWrongType(v.Name, v.expected())
 	}
 	if v.outside(float64(n)) {
-		return Null, errWrongValue(v.Name, text)
+		return Null, errWrongValue(v.Name, text, v.expected())
 	}
 	return Int(n), nil
 }
@@ -168,9 +191,9 @@ func (v *Variable) toFloat(val Value) (Value, error) {
 	f, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	switch {
 	case err != nil, math.IsNaN(f):
-		return Null, errWrongType(v.Name)
+		return Null, errWrongType(v.Name, v.expected())
 	case v.outside(f):
-		return Null, errWrongValue(v.Name, text)
+		return Null, errWrongValue(v.Name, text, v.expected())
 	}
 	return Float(f), nil
 }

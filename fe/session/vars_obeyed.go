@@ -69,5 +69,5 @@ func checkPasswordPolicy(name, text string) (string, error) {
 	case priv.StrongPolicy, "2":
 		return priv.StrongPolicy, nil
 	}
-	return "", errWrongValue(name, text)
+	return "", errWrongValue(name, text, "NONE or "+priv.StrongPolicy)
 }

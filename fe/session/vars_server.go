@@ -1,10 +1,6 @@
 package session
 
-import (
-	"regexp"
-
-	"dorisgo/doriserr"
-)
+import "regexp"
 
 // Version texts of the server: what clients parse, and what people read.
 const (
@@ -20,7 +16,7 @@ var versionForm = regexp.MustCompile(`^([5-9]|[1-9][0-9])\.[0-9]{1,2}\.[0-9]{1,3
 
 func checkVersion(name, text string) (string, error) {
 	if !versionForm.MatchString(text) {
-		return "", doriserr.Wrap(doriserr.WrongVariableValue, errWrongValue(name, text), "drivers need a version of MySQL 5 or later, such as '8.0.33' or '8.0.33-dorisgo'")
+		return "", errWrongValue(name, text, "a version of MySQL 5 or later, which drivers need, such as '8.0.33' or '8.0.33-dorisgo'")
 	}
 	return text, nil
 }

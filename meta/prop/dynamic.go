@@ -136,7 +136,7 @@ func parseTimeUnit(d *meta.Dynamic, _, v string) error {
 func parseZone(d *meta.Dynamic, name, v string) error {
 	loc, err := value.ParseZone(v)
 	if err != nil {
-		return bad("Invalid %s: unknown time zone '%s'", name, v)
+		return bad("Invalid %s: unknown time zone '%s', must be a name such as Europe/Berlin or an offset such as +02:00", name, v)
 	}
 	d.Zone = loc.String()
 	return nil
@@ -146,7 +146,7 @@ var prefixPattern = regexp.MustCompile(`^[a-zA-Z][\w-]*$`)
 
 func parsePrefix(d *meta.Dynamic, _, v string) error {
 	if len(v) > 50 || !prefixPattern.MatchString(v) {
-		return bad("Invalid dynamic partition prefix: %s.", v)
+		return bad("Invalid dynamic partition prefix: %s. It must begin with a letter, and have up to 50 letters, digits, _ and -", v)
 	}
 	d.Prefix = v
 	return nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"dorisgo/internal/spell"
 	"dorisgo/meta"
 )
 
@@ -43,7 +44,7 @@ func parseBloomFilter(c *context, name, v string) error {
 	for col := range strings.SplitSeq(v, ",") {
 		col = strings.TrimSpace(col)
 		if col != "" && column(c, col) == nil {
-			return bad("Bloom filter column does not exist in table. invalid column: %s", col)
+			return bad("Bloom filter column does not exist in table. invalid column: %s%s", col, suggestColumn(c, col))
 		}
 	}
 	if c.alter {
@@ -61,6 +62,14 @@ func column(c *context, name string) *meta.Column {
 	return &c.Columns[i]
 }
 
+func suggestColumn(c *context, name string) string {
+	names := make([]string, len(c.Columns))
+	for i := range c.Columns {
+		names[i] = c.Columns[i].Name
+	}
+	return spell.Suggest(name, names)
+}
+
 // maxGroupName is the longest name of a colocation group, in bytes.
 const maxGroupName = 256
 
@@ -76,7 +85,7 @@ func parseColocateWith(c *context, name, v string) error {
 func parseInMemory(_ *context, name, v string) error {
 	on, err := parseBool(name, v)
 	if err == nil && on {
-		return bad("Not support set 'in_memory'='true' now!")
+		return bad("Not support set 'in_memory'='true' now! Leave the property out")
 	}
 	return err
 }
@@ -84,7 +93,7 @@ func parseInMemory(_ *context, name, v string) error {
 func parseStorageMedium(c *context, _, v string) error {
 	v = strings.ToLower(v)
 	if v != "hdd" && v != "ssd" {
-		return bad("Invalid storage medium: %s", v)
+		return bad("Invalid storage medium: %s, must be hdd or ssd", v)
 	}
 	c.p.StorageMedium = v
 	return nil
@@ -109,7 +118,7 @@ func parseCompression(c *context, _, v string) error {
 		v = defaultCompression
 	case "NO_COMPRESSION", "LZ4", "LZ4F", "LZ4HC", "ZSTD", "ZLIB", "SNAPPY":
 	default:
-		return bad("unknown compression type: %s", v)
+		return bad("unknown compression type: %s, must be LZ4, LZ4F, LZ4HC, ZSTD, ZLIB, SNAPPY or NO_COMPRESSION", v)
 	}
 	c.p.Compression = v
 	return nil
@@ -195,7 +204,7 @@ func parsePolicy(c *context, _, v string) error {
 func parsePositive(name, v string, minimum int64) (int64, error) {
 	n, err := strconv.ParseInt(v, 10, 64)
 	if err != nil {
-		return 0, bad("Invalid %s format: %s", name, v)
+		return 0, bad("Invalid %s format: %s, must be an integer of at least %d", name, v, minimum)
 	}
 	if n < minimum {
 		return 0, bad("%s can not be less than %d:%d", name, minimum, n)
@@ -238,15 +247,15 @@ func parseDisableCompaction(c *context, name, v string) (err error) {
 
 // parseGroupNumber reads one of the two numbers of group commit. CREATE names
 // the interval in both its errors, as Doris does.
-func parseGroupNumber(c *context, name, v string) (int32, error) {
+func parseGroupNumber(c *context, name, v, expected string) (int32, error) {
 	n, err := strconv.ParseInt(v, 10, 64)
 	switch {
 	case (err != nil || n > math.MaxInt32 || n < math.MinInt32) && c.alter:
-		return 0, bad("Invalid %s format: %s", name, v)
+		return 0, bad("Invalid %s format: %s, must be %s", name, v, expected)
 	case err != nil || n > math.MaxInt32 || n < math.MinInt32:
-		return 0, bad("parse group_commit_interval_ms format error")
+		return 0, bad("parse group_commit_interval_ms format error: %s must be %s", name, expected)
 	case n <= 0:
-		return 0, bad("%s must be greater than 0", name)
+		return 0, bad("%s must be greater than 0: give %s", name, expected)
 	}
 	return int32(n), nil
 }
@@ -256,7 +265,7 @@ func parseInterval(c *context, name, v string) error {
 		c.p.GroupCommitIntervalMs = meta.AutoIntervalMs
 		return nil
 	}
-	n, err := parseGroupNumber(c, name, v)
+	n, err := parseGroupNumber(c, name, v, "a number of milliseconds, or auto")
 	if err == nil {
 		c.p.GroupCommitIntervalMs = n
 	}
@@ -264,7 +273,7 @@ func parseInterval(c *context, name, v string) error {
 }
 
 func parseDataBytes(c *context, name, v string) error {
-	n, err := parseGroupNumber(c, name, v)
+	n, err := parseGroupNumber(c, name, v, "a number of bytes below 2 GiB")
 	if err == nil {
 		c.p.GroupCommitDataBytes = n
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/spell"
 	"dorisgo/meta"
 )
 
@@ -97,7 +98,7 @@ func Create(t *Target, props []Property) (meta.Properties, error) {
 		}
 	}
 	if len(unknown) > 0 {
-		return p, doriserr.New(doriserr.BadProperty, "Unknown properties: %s", javaMap(unknown))
+		return p, doriserr.New(doriserr.BadProperty, "Unknown properties: %s%s", javaMap(unknown), adviseOnCreate(unknown[0].Key))
 	}
 	err = cmp.Or(settlePeriodZone(c), check(c))
 	settleRetentionZone(c, &meta.Dynamic{})
@@ -114,14 +115,14 @@ func Alter(t *Target, old meta.Properties, props []Property) (meta.Properties, e
 	case err != nil:
 		return old, err
 	case len(props) > 1 && slices.ContainsFunc(props, func(p Property) bool { return !strings.HasPrefix(strings.ToLower(p.Key), dynamic) }):
-		return old, doriserr.New(doriserr.BadProperty, "Can only set one table property(without dynamic partition && binlog) at a time")
+		return old, doriserr.New(doriserr.BadProperty, "Can only set one table property(without dynamic partition && binlog) at a time: use a statement for each")
 	}
 	next := old
 	c := &context{Target: t, p: &next, alter: true, hasEnd: old.Dynamic.Unit != ""}
 	for _, kv := range props {
 		e := find(kv.Key)
 		if e == nil {
-			return old, doriserr.New(doriserr.BadProperty, "Unknown table property: [%s]", kv.Key)
+			return old, doriserr.New(doriserr.BadProperty, "Unknown table property: [%s]%s", kv.Key, suggest(kv.Key))
 		}
 		if !e.mutable {
 			return old, errImmutable(e.name)
@@ -135,6 +136,26 @@ func Alter(t *Target, old meta.Properties, props []Property) (meta.Properties, e
 	}
 	settleRetentionZone(c, &old.Dynamic)
 	return next, nil
+}
+
+// suggest names the property that is most like an unknown one, or else where to find them.
+func suggest(name string) string {
+	names := make([]string, len(table))
+	for i := range table {
+		names[i] = table[i].name
+	}
+	return cmp.Or(spell.Suggest(strings.TrimSpace(name), names), ": SHOW CREATE TABLE lists the usual properties")
+}
+
+// adviseOnCreate is suggest for CREATE TABLE, which also calls some known properties unknown, as Doris does.
+func adviseOnCreate(name string) string {
+	switch e := find(name); {
+	case e == nil:
+		return suggest(name)
+	case e.alterOnly:
+		return ": use " + strings.TrimPrefix(e.name, "default.")
+	}
+	return ": give either it or " + replicationNum
 }
 
 func errImmutable(name string) error {

@@ -2,6 +2,7 @@ package prop
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -68,32 +69,34 @@ func TestTexts(t *testing.T) {
 		key, value string
 		want       string
 	}{
-		{meta.DuplicateKeys, false, "group_commit_interval_ms", "x", "parse group_commit_interval_ms format error"},
-		{meta.DuplicateKeys, false, "group_commit_data_bytes", "2147483648", "parse group_commit_interval_ms format error"},
-		{meta.DuplicateKeys, false, "group_commit_interval_ms", "-1", "group_commit_interval_ms must be greater than 0"},
-		{meta.DuplicateKeys, true, "group_commit_data_bytes", "auto", "Invalid group_commit_data_bytes format: auto"},
-		{meta.DuplicateKeys, false, "group_commit_interval_ms", "0", "group_commit_interval_ms must be greater than 0"},
-		{meta.DuplicateKeys, true, "group_commit_data_bytes", "-1", "group_commit_data_bytes must be greater than 0"},
-		{meta.DuplicateKeys, true, "group_commit_interval_ms", "1.5", "Invalid group_commit_interval_ms format: 1.5"},
+		{meta.DuplicateKeys, false, "group_commit_interval_ms", "x", "parse group_commit_interval_ms format error: group_commit_interval_ms must be a number of milliseconds, or auto"},
+		{meta.DuplicateKeys, false, "group_commit_data_bytes", "2147483648", "parse group_commit_interval_ms format error: group_commit_data_bytes must be a number of bytes below 2 GiB"},
+		{meta.DuplicateKeys, false, "group_commit_interval_ms", "-1", "group_commit_interval_ms must be greater than 0: give a number of milliseconds, or auto"},
+		{meta.DuplicateKeys, true, "group_commit_data_bytes", "auto", "Invalid group_commit_data_bytes format: auto, must be a number of bytes below 2 GiB"},
+		{meta.DuplicateKeys, false, "group_commit_interval_ms", "0", "group_commit_interval_ms must be greater than 0: give a number of milliseconds, or auto"},
+		{meta.DuplicateKeys, true, "group_commit_data_bytes", "-1", "group_commit_data_bytes must be greater than 0: give a number of bytes below 2 GiB"},
+		{meta.DuplicateKeys, true, "group_commit_interval_ms", "1.5", "Invalid group_commit_interval_ms format: 1.5, must be a number of milliseconds, or auto"},
 		{meta.DuplicateKeys, false, "group_commit_mode", "Fast", "Invalid group_commit_mode: Fast, must be off_mode, sync_mode or async_mode"},
 		{meta.DuplicateKeys, true, "group_commit_mode", "", "Invalid group_commit_mode: , must be off_mode, sync_mode or async_mode"},
 		{meta.DuplicateKeys, false, "group_commit_wal_replicas", "3", "Invalid group_commit_wal_replicas: 3, must be 1, 2 or auto"},
 		{meta.DuplicateKeys, true, "group_commit_wal_replicas", "0", "Invalid group_commit_wal_replicas: 0, must be 1, 2 or auto"},
 		{meta.DuplicateKeys, false, "light_schema_change", "yes", "light_schema_change must be `true` or `false`"},
-		{meta.DuplicateKeys, false, "nope", "1", "Unknown properties: {nope=1}"},
-		{meta.DuplicateKeys, true, "nope", "1", "Unknown table property: [nope]"},
+		{meta.DuplicateKeys, false, "nope", "1", "Unknown properties: {nope=1}: SHOW CREATE TABLE lists the usual properties"},
+		{meta.DuplicateKeys, false, "group_commit_interval", "1", "Unknown properties: {group_commit_interval=1}: did you mean group_commit_interval_ms?"},
+		{meta.DuplicateKeys, true, "TLL", "1d", "Unknown table property: [TLL]: did you mean ttl?"},
+		{meta.DuplicateKeys, true, "nope", "1", "Unknown table property: [nope]: SHOW CREATE TABLE lists the usual properties"},
 		{meta.DuplicateKeys, true, "replication_num", "0", "Replication num should be greater than 0, not 0"},
 		{meta.DuplicateKeys, true, "storage_medium", "ssd", "table property [storage_medium] cannot be changed: create a table that has it, and copy the rows with INSERT ... SELECT"},
-		{meta.DuplicateKeys, false, "default.replication_num", "1", "Unknown properties: {default.replication_num=1}"},
-		{meta.DuplicateKeys, false, "replication_allocation", "3", "Invalid replication allocation property: 3"},
-		{meta.DuplicateKeys, false, "replication_allocation", "tag.rack.a:3", "Invalid replication allocation tag property: tag.rack.a:3"},
-		{meta.DuplicateKeys, false, "replication_allocation", "tag.location.: 3", "Invalid replication allocation location tag property: tag.location.:3"},
+		{meta.DuplicateKeys, false, "default.replication_num", "1", "Unknown properties: {default.replication_num=1}: use replication_num"},
+		{meta.DuplicateKeys, false, "replication_allocation", "3", "Invalid replication allocation property: 3, must be like tag.location.default: 3"},
+		{meta.DuplicateKeys, false, "replication_allocation", "tag.rack.a:3", "Invalid replication allocation tag property: tag.rack.a:3, must be like tag.location.default: 3"},
+		{meta.DuplicateKeys, false, "replication_allocation", "tag.location.: 3", "Invalid replication allocation location tag property: tag.location.:3, must be like tag.location.default: 3"},
 		{meta.DuplicateKeys, false, "enable_unique_key_merge_on_write", "true", "enable_unique_key_merge_on_write property only support unique key table"},
-		{meta.UniqueKeys, false, "function_column.sequence_col", "x", "The specified sequence column[x] not exists"},
+		{meta.UniqueKeys, false, "function_column.sequence_col", "x", "The specified sequence column[x] not exists: did you mean k?"},
 		{meta.UniqueKeys, false, "function_column.sequence_col", "s", "Sequence type only support integer types and date types"},
 		{meta.UniqueKeys, false, "function_column.sequence_type", "varchar(3)", "Sequence type only support integer types and date types"},
 		{meta.DuplicateKeys, false, "function_column.sequence_type", "int", "sequence column only support UNIQUE_KEYS"},
-		{meta.DuplicateKeys, false, "in_memory", "true", "Not support set 'in_memory'='true' now!"},
+		{meta.DuplicateKeys, false, "in_memory", "true", "Not support set 'in_memory'='true' now! Leave the property out"},
 		{meta.DuplicateKeys, false, "replication_allocation", "tag.location.x: 1", "Invalid replication_allocation: tag.location.x: 1, only tag.location.default is supported"},
 		{meta.AggregateKeys, false, "store_row_column", "true", "Aggregate table can't support row column now"},
 	}
@@ -119,7 +122,7 @@ func TestAlterTakesOneProperty(t *testing.T) {
 		t.Errorf("none: %v", err)
 	}
 	two := []Property{{"group_commit_mode", "sync_mode"}, {"group_commit_interval_ms", "1"}}
-	if _, err := Alter(target, meta.Properties{}, two); err == nil || err.Error() != "Can only set one table property(without dynamic partition && binlog) at a time" {
+	if _, err := Alter(target, meta.Properties{}, two); err == nil || err.Error() != "Can only set one table property(without dynamic partition && binlog) at a time: use a statement for each" {
 		t.Errorf("two: %v", err)
 	}
 	p, err := Alter(target, Defaults(target), []Property{{"GROUP_COMMIT_MODE", "ASYNC_MODE"}})
@@ -147,7 +150,7 @@ func TestReplicationNum(t *testing.T) {
 		}
 	}
 	both := []Property{{"replication_allocation", "tag.location.default: 3"}, {"replication_num", "2"}}
-	if _, err := Create(target, both); err == nil || err.Error() != "Unknown properties: {replication_allocation=tag.location.default: 3}" {
+	if _, err := Create(target, both); err == nil || err.Error() != "Unknown properties: {replication_allocation=tag.location.default: 3}: give either it or replication_num" {
 		t.Errorf("both: %v", err)
 	}
 }
@@ -213,6 +216,18 @@ func TestAutomaticInterval(t *testing.T) {
 		}
 		if !slices.Contains(Show(table), Property{"group_commit_interval_ms", tc.shown}) || table.GroupInterval() != tc.longest || table.AutoInterval() != (tc.shown == "auto") {
 			t.Errorf("%s: at most %v, shown as %v", tc.value, table.GroupInterval(), Show(table))
+		}
+	}
+}
+
+// TestEachRefusalNamesItsFix gives every property a senseless value.
+func TestEachRefusalNamesItsFix(t *testing.T) {
+	fix := regexp.MustCompile(`must (be|begin)|Expect |needs |only support|did you mean|listed twice`)
+	for _, e := range table {
+		target := &Target{Keys: meta.UniqueKeys, Columns: columns}
+		p := Defaults(target)
+		if err := e.parse(&context{Target: target, p: &p}, e.name, "?"); err != nil && !fix.MatchString(err.Error()) {
+			t.Errorf("%s: %v", e.name, err)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func Allocation(replicas int32) string { return fmt.Sprintf("%s: %d", defaultTag
 func parseReplicationNum(c *context, name, v string) error {
 	n, err := strconv.ParseInt(v, 10, 16)
 	if err != nil {
-		return bad("Invalid %s format: %s", name, v)
+		return bad("Invalid %s format: %s, must be a number of replicas, such as 3", name, v)
 	}
 	if n <= 0 {
 		return bad("Replication num should be greater than 0, not %s", v)
@@ -37,13 +37,13 @@ func parseAllocation(c *context, _, v string) error {
 	for location := range strings.SplitSeq(strings.ReplaceAll(v, " ", ""), ",") {
 		tag, num, ok := strings.Cut(location, ":")
 		if !ok || strings.Contains(num, ":") {
-			return bad("Invalid replication allocation property: %s", location)
+			return bad("Invalid replication allocation property: %s, must be like %s", location, Allocation(3))
 		}
 		if !strings.HasPrefix(tag, tagLocation) {
-			return bad("Invalid replication allocation tag property: %s", location)
+			return bad("Invalid replication allocation tag property: %s, must be like %s", location, Allocation(3))
 		}
 		if strings.TrimPrefix(strings.TrimPrefix(tag, tagLocation), ".") == "" {
-			return bad("Invalid replication allocation location tag property: %s", location)
+			return bad("Invalid replication allocation location tag property: %s, must be like %s", location, Allocation(3))
 		}
 		if tag != defaultTag {
 			return bad("Invalid replication_allocation: %s, only %s is supported", v, defaultTag)

@@ -19,7 +19,7 @@ func parseRowStoreColumns(c *context, _, v string) error {
 	for name := range strings.SplitSeq(v, ",") {
 		col := column(c, strings.TrimSpace(name))
 		if col == nil {
-			return bad("Column does not exist in table. Invalid columns: %s", strings.TrimSpace(name))
+			return bad("Column does not exist in table. Invalid columns: %s%s", strings.TrimSpace(name), suggestColumn(c, strings.TrimSpace(name)))
 		}
 		names = append(names, col.Name)
 	}

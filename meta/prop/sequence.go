@@ -19,7 +19,7 @@ func parseSequenceCol(c *context, _, v string) error {
 	}
 	col := column(c, v)
 	if col == nil {
-		return bad("The specified sequence column[%s] not exists", v)
+		return bad("The specified sequence column[%s] not exists%s", v, suggestColumn(c, v))
 	}
 	c.p.SequenceCol = col.Name
 	return checkSequenceType(col.Type)
