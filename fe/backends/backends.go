@@ -82,7 +82,7 @@ func (b *Backends) Dial(be *meta.Backend) (bepb.BackendClient, error) {
 	return b.pool.Backend(node(be))
 }
 
-// call calls a gRPC method of a BE.
+// call calls a unary gRPC method of a BE. It would cancel a stream as it returns.
 func call[Q, R any](ctx context.Context, b *Backends, be *meta.Backend, method func(bepb.BackendClient, context.Context, Q, ...grpc.CallOption) (R, error), request Q) (reply R, err error) {
 	c, err := b.Dial(be)
 	if err != nil {
@@ -245,9 +245,13 @@ func (b *Backends) Partitions(ctx context.Context, be *meta.Backend, r *bepb.Par
 
 // StreamLoads asks a BE for finished Stream Loads that it remembers.
 func (b *Backends) StreamLoads(ctx context.Context, be *meta.Backend, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
-	stream, err := call(ctx, b, be, bepb.BackendClient.StreamLoads, q)
+	c, err := b.Dial(be)
 	if err != nil {
 		return nil, err
+	}
+	stream, err := c.StreamLoads(ctx, q)
+	if err != nil {
+		return nil, doriserr.FromStatus(err)
 	}
 	var out []*bepb.StreamLoadRecord
 	for {
