@@ -42,6 +42,7 @@ import (
 	"dorisgo/internal/audit"
 	"dorisgo/internal/egress"
 	"dorisgo/internal/health"
+	"dorisgo/internal/pulse"
 	"dorisgo/internal/retry"
 	"dorisgo/internal/share"
 	"dorisgo/internal/tcp"
@@ -194,6 +195,8 @@ type Node struct {
 	answered  atomic.Pointer[time.Time]
 	// placed is the last result of placement.
 	placed atomic.Pointer[placement]
+	// pulse counts loads and commits for the web page.
+	pulse pulse.Tables
 	// inflight are loads of FEs, which are admitted until Stop begins, requests the HTTP
 	// requests under way.
 	inflight, requests inflight.Counter
@@ -510,7 +513,7 @@ func (n *Node) serve() error {
 	g.ClusterID, g.MetaEpoch, g.BackendUUID, g.BackendID = n.identity.ClusterID, n.identity.MetaEpoch, n.identity.UUID, n.ID
 	g.Cluster, g.BootEpoch = witnesses{n}, n.Epoch
 	g.Slow, n.Sink.Slow = n.slow, n.slow
-	g.Committed = n.Metrics.Committed
+	g.Committed, g.Count = n.Metrics.Committed, n.pulse.AddCommit
 	g.Present, g.Pace = n.currentTable, n.Sink.Pace
 	var err error
 	if n.Groups, err = groupcommit.New(g); err != nil {

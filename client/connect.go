@@ -55,7 +55,9 @@ func (c *Conn) Run(ctx context.Context, stmt string) (*Result, error) { return R
 // UnreachableError says why each frontend let nobody in.
 type UnreachableError struct {
 	// Full says that a frontend runs, but has no connection left.
-	Full    bool
+	Full bool
+	// Refused says that a frontend runs, and has said why it lets nobody in.
+	Refused bool
 	reasons []string
 }
 
@@ -90,6 +92,10 @@ func Connect(ctx context.Context, frontends []Address) (*Conn, error) {
 			return nil, err
 		}
 		none.Full = none.Full || full
+		none.Refused = none.Refused || ok
+		if errors.Is(err, context.DeadlineExceeded) {
+			err = fmt.Errorf("no answer within %s: the frontend hangs or cannot be reached, or this is not its MySQL port", answerTimeout)
+		}
 		none.reasons = append(none.reasons, fmt.Sprintf("%s: %v", net.JoinHostPort(a.Host, strconv.Itoa(a.Port)), err))
 	}
 	return nil, none

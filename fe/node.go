@@ -372,11 +372,12 @@ func (n *Node) wire(members *member.Members) {
 		IDs: ids, Locks: n.locks, Guard: n.guard, Limits: cfg.Limits, Audit: cfg.Audit, Queried: n.doris.queried, Logger: n.log,
 	})
 	cfg.Protocol.Number, cfg.Protocol.Version, cfg.Protocol.Allowance = n.number, n.catalog.Version, n.Exec.Allowance
-	n.readiness = &readiness{leaderless: n.Raft.Leaderless, waits: n.waits, unfit: n.fitness.Unfit}
+	n.readiness = &readiness{leaderless: n.Raft.Leaderless, waits: n.waits, missing: n.missing, unfit: n.fitness.Unfit}
 	n.readiness.awaitsBackend.Store(cfg.AwaitsBackend)
 	cfg.Protocol.Audit = n.audit
 	n.MySQL = mysql.New(loginGate{n.Exec, n.readiness}, cfg.Protocol)
 	n.facts.Processes = n.MySQL
+	n.facts.Leaderless = func() bool { return n.Raft.Leader() == "" && n.missing() != "" }
 	n.autoTables = autotable.New(n.Raft.View, n.changer.Change, n.MySQL, func() autotable.Limits { return cfg.Limits().Auto })
 	n.Flight = n.newFlight()
 }

@@ -29,6 +29,8 @@ type readiness struct {
 	leaderless func() time.Duration
 	// waits is what this frontend waits for before it joins its cluster.
 	waits func() string
+	// missing names the frontends to start, if too few answer for one to lead.
+	missing func() string
 	// unfit is why a link or the disk keeps this frontend from serving, or nil.
 	unfit func() error
 	// joined says that it knows its cluster and has caught up with it.
@@ -52,7 +54,7 @@ func (s *readiness) ready() error {
 	case s.awaitsBackend.Load():
 		return errAwaitsBackend
 	case t >= unreadyAfter:
-		return doriserr.New(doriserr.Stopping, "this frontend has not heard from the leader for %s", t.Truncate(time.Second))
+		return doriserr.New(doriserr.Stopping, "this frontend has not heard from the leader for %s: %s", t.Truncate(time.Second), s.leaderlessFix())
 	}
 	return s.unfit()
 }
@@ -69,16 +71,23 @@ func (n *Node) waits() string {
 // open is nil if clients are served.
 func (s *readiness) open() error {
 	if !s.joined.Load() {
-		return doriserr.New(doriserr.Stopping, "this frontend has not joined its cluster yet: connect to another frontend, or try again")
+		return doriserr.New(doriserr.Stopping, "this frontend has not joined its cluster yet: connect to another frontend, or try again: %s", s.waits())
 	}
 	if s.awaitsBackend.Load() {
 		return errAwaitsBackend
 	}
 	if t := s.leaderless(); t >= closedAfter {
 		return doriserr.New(doriserr.Stopping,
-			"this frontend has not heard from the leader for %s: connect to another frontend; if there is none, check that a majority of them runs", t.Truncate(time.Second))
+			"this frontend has not heard from the leader for %s, and takes no reads or writes: %s", t.Truncate(time.Second), s.leaderlessFix())
 	}
 	return nil
+}
+
+func (s *readiness) leaderlessFix() string {
+	if missing := s.missing(); missing != "" {
+		return missing + ". If they run, connect to another frontend"
+	}
+	return "connect to another frontend, or wait for an election"
 }
 
 // loginGate lets clients log in while the frontend may serve them.

@@ -22,6 +22,8 @@ import (
 	"dorisgo/rpc/peer"
 )
 
+func twoMissing() string { return "start b or c" }
+
 // TestAFrontendWithoutALeader: it is left to itself soon, and closes when it may not
 // know any more who has which rights.
 func TestAFrontendWithoutALeader(t *testing.T) {
@@ -40,7 +42,7 @@ func TestAFrontendWithoutALeader(t *testing.T) {
 		{29 * time.Second, false, false, true},
 		{30 * time.Second, false, false, false},
 	} {
-		s := &readiness{leaderless: func() time.Duration { return c.alone }, unfit: func() error { return nil }}
+		s := &readiness{leaderless: func() time.Duration { return c.alone }, missing: twoMissing, unfit: func() error { return nil }}
 		s.joined.Store(true)
 		s.stopping.Store(c.stopping)
 		if (s.ready() == nil) != c.ready || (s.open() == nil) != c.open {
@@ -49,7 +51,7 @@ func TestAFrontendWithoutALeader(t *testing.T) {
 		if c.open {
 			continue
 		}
-		if _, _, err := (loginGate{&exec.Server{}, s}).Credential(t.Context(), "root", nil); !doriserr.Is(err, doriserr.Stopping) {
+		if _, _, err := (loginGate{&exec.Server{}, s}).Credential(t.Context(), "root", nil); !doriserr.Is(err, doriserr.Stopping) || !strings.Contains(err.Error(), twoMissing()) {
 			t.Errorf("a login is refused with %v", err)
 		}
 		if _, err := (frontend{&Node{readiness: s}}).Authenticate(t.Context(), fehttp.Credentials{User: "root"}); !doriserr.Is(err, doriserr.Stopping) {
@@ -62,7 +64,7 @@ func TestAFrontendWithoutALeader(t *testing.T) {
 func TestSessionsEndWithoutALeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begun, ended := time.Now(), time.Duration(0)
-		s := &readiness{leaderless: func() time.Duration { return time.Since(begun) }}
+		s := &readiness{leaderless: func() time.Duration { return time.Since(begun) }, missing: twoMissing}
 		s.joined.Store(true)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()

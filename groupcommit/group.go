@@ -84,6 +84,12 @@ func (g *group) resolved() bool { return closed(g.done) }
 func (g *group) committed(out Outcome, rows int64, sealed SealReason, sealedAt time.Time) {
 	took := time.Since(sealedAt)
 	g.t.m.opts.Committed(sealed, took)
+	if count := g.t.m.opts.Count; count != nil {
+		g.t.mu.Lock()
+		first := g.first
+		g.t.mu.Unlock()
+		count(g.t.id, first)
+	}
 	if m := g.t.m; m.log.Enabled(m.ctx, slog.LevelDebug) {
 		g.logger().Debug("group committed", "rows", rows, "sealed", sealed, "took", took)
 	}

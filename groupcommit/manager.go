@@ -28,6 +28,8 @@ type Options struct {
 	// Committed (may be nil) is told of each group that is COMMITTED or VISIBLE, and
 	// how long after its seal. It must return soon.
 	Committed func(sealed SealReason, took time.Duration)
+	// Count (may be nil) is told the table of each such group, and when its first load came, if that is known.
+	Count func(tableID int64, first time.Time)
 
 	// What goes into every WAL's header.
 	ClusterID   string

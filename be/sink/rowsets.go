@@ -20,6 +20,8 @@ import (
 
 // Written is what a transaction wrote: what its commit names.
 type Written struct {
+	// TableID is 0 unless rows were written.
+	TableID    int64
 	Partitions []*fepb.PartitionWrite
 	// Rows and Bytes are how many rows there are, and their size in memory.
 	Rows, Bytes int64

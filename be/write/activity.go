@@ -14,9 +14,9 @@ const tableSeconds = 30
 // Count adds a load that has not passed through the Service to what Activity reports.
 func (s *Service) Count(db, table string, start time.Time, rows int64, stored bool) {
 	if t := s.w.Tables.Find(db, table); t != nil {
-		s.pulse.Add(t.ID, start, rows, stored)
+		s.w.Pulse.Add(t.ID, start, rows, stored)
 	} else if !stored {
-		s.pulse.Add(pulse.NoTable, start, 0, false)
+		s.w.Pulse.Add(pulse.NoTable, start, 0, false)
 	}
 }
 
@@ -28,7 +28,7 @@ func (s *Service) Activity(tableIDs []int64) (tables []*bepb.TableActivity, seco
 		loads[id] = nil
 	}
 	sums := make([]pulse.Second, pulse.Window)
-	s.pulse.Each(func(id int64, age int, s *pulse.Second) {
+	s.w.Pulse.Each(func(id int64, age int, s *pulse.Second) {
 		if _, asked := loads[id]; !asked {
 			return
 		}
@@ -41,7 +41,7 @@ func (s *Service) Activity(tableIDs []int64) (tables []*bepb.TableActivity, seco
 		}
 	})
 	for _, s := range sums {
-		seconds = append(seconds, &bepb.LoadSecond{Loads: s.Loads, Failed: s.Failed, Rows: s.Rows, Latencies: s.Latencies[:]})
+		seconds = append(seconds, &bepb.LoadSecond{Loads: s.Loads, Failed: s.Failed, Rows: s.Rows, Latencies: s.Latencies[:], Commits: s.Commits, DelayUs: s.DelayUs})
 	}
 	groups := s.w.Groups.Stats()
 	for _, id := range tableIDs {

@@ -45,6 +45,7 @@ type payload struct {
 // here. write brings the rows to the replicas. Its argument is nil at first, and later the refusal that caused the retry.
 func (w *Writer) drive(ctx context.Context, tx sink.Txn, o commitOptions, write func(refusal error) (payload, error)) (out sink.Outcome, err error) {
 	defer w.underWay.end(tx.ID)
+	start := time.Now()
 	backoff := retry.Backoff{Min: 100 * time.Millisecond, Max: time.Second}
 	for try, again := 1, true; again; try++ {
 		p, failed := write(err)
@@ -56,6 +57,9 @@ func (w *Writer) drive(ctx context.Context, tx sink.Txn, o commitOptions, write 
 			err = w.Sink.Precommit(ctx, tx, p.written, p.filtered)
 		} else {
 			out, err = w.Sink.CommitLoad(ctx, tx, p.token, p.written, p.filtered, o.wait)
+		}
+		if err == nil && !o.twoPhase && out.Repeats == nil && p.written.TableID != 0 {
+			w.Pulse.AddCommit(p.written.TableID, start)
 		}
 		again = o.awaitRetry(ctx, err, try, &backoff)
 	}

@@ -10,7 +10,6 @@ import (
 	"dorisgo/be/inflight"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
-	"dorisgo/internal/pulse"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
@@ -22,8 +21,6 @@ type Service struct {
 	w *Writer
 	// inflight counts the running loads, and refuses new ones once the node stops.
 	inflight *inflight.Counter
-	// pulse counts the loads that were answered, for Activity.
-	pulse pulse.Tables
 }
 
 // NewService returns a service that writes with w.
@@ -44,7 +41,7 @@ func (s *Service) Load(ctx context.Context, item *bepb.LoadItem) (*bepb.LoadRepl
 
 // finish counts a load for Activity, and takes the load out of inflight. Every admitted load must call finish.
 func (s *Service) finish(tableID int64, start time.Time, rows int64, err error) {
-	s.pulse.Add(tableID, start, rows, err == nil)
+	s.w.Pulse.Add(tableID, start, rows, err == nil)
 	s.inflight.Leave()
 }
 

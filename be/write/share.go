@@ -11,6 +11,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/groupcommit"
 	"dorisgo/internal/pace"
+	"dorisgo/internal/pulse"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -34,7 +35,8 @@ const (
 
 // sharer gathers members and commits their drafts. It is safe for concurrent use.
 type sharer struct {
-	sink *sink.Sink
+	sink  *sink.Sink
+	pulse *pulse.Tables
 	// ctx ends when the backend stops.
 	ctx     context.Context //nolint:containedctx // a draft outlives the loads that leave it
 	cancel  context.CancelFunc
@@ -70,7 +72,8 @@ type line struct {
 // draft has the rows of its members in their order. So of two rows with one key, that of the later transaction wins.
 type draft struct {
 	txn.Draft
-	rows *block.Block
+	rows   *block.Block
+	opened time.Time
 	// wait is the shortest time that a member would wait for VISIBLE.
 	wait time.Duration
 
@@ -94,9 +97,9 @@ type member struct {
 	wait time.Duration
 }
 
-func newSharer(s *sink.Sink) *sharer {
+func newSharer(s *sink.Sink, p *pulse.Tables) *sharer {
 	ctx, cancel := context.WithCancel(context.Background())
-	return &sharer{sink: s, ctx: ctx, cancel: cancel, idle: make(chan *line), lines: map[lineKey]*line{}}
+	return &sharer{sink: s, pulse: p, ctx: ctx, cancel: cancel, idle: make(chan *line), lines: map[lineKey]*line{}}
 }
 
 // run removes idle lines and workers until ctx ends, and then ends all drafts.
@@ -201,6 +204,9 @@ func (s *sharer) serve(l *line) {
 			}
 		})
 		d.tx, d.out, d.err = s.sink.CommitDraft(s.ctx, d.Draft, l.table, d.rows, d.wait)
+		if d.err == nil {
+			s.pulse.AddCommit(l.table.ID, d.opened)
+		}
 		l.recycle(d)
 		more = slow.Stop() && l.pass(d)
 		close(d.done)
@@ -232,7 +238,7 @@ func (l *line) open(m *member) (_ *draft, isNew bool) {
 			return d, false
 		}
 	}
-	d := &draft{Draft: txn.Draft{MadeFSM: m.madeFSM}, rows: l.spare, wait: m.wait, done: make(chan struct{})}
+	d := &draft{Draft: txn.Draft{MadeFSM: m.madeFSM}, rows: l.spare, opened: time.Now(), wait: m.wait, done: make(chan struct{})}
 	if l.spare = nil; d.rows == nil {
 		d.rows = block.New(l.table.Types())
 	}

@@ -12,6 +12,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
 	"dorisgo/internal/autoid"
+	"dorisgo/internal/pulse"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
@@ -38,7 +39,9 @@ type Options struct {
 	PublishWait time.Duration
 	// ForceSync returns wait_internal_group_commit_finish, which makes async loads run as sync.
 	ForceSync func() bool
-	Logger    *slog.Logger
+	// Pulse counts loads and commits for Activity. Groups must add their own commits to it.
+	Pulse  *pulse.Tables
+	Logger *slog.Logger
 }
 
 // Writer stores blocks, in a group or in a transaction of their own. It is safe for concurrent use.
@@ -55,8 +58,11 @@ func NewWriter(o Options) *Writer {
 	if o.MaxRowBytes == nil {
 		o.MaxRowBytes = func() int { return math.MaxInt }
 	}
+	if o.Pulse == nil {
+		o.Pulse = &pulse.Tables{}
+	}
 	a := &aborter{sink: o.Sink, log: o.Logger, wake: make(chan struct{}, 1)}
-	return &Writer{Options: o, aborter: a, sharer: newSharer(o.Sink), ids: autoid.Filler{Take: o.Sink.TakeIDs}}
+	return &Writer{Options: o, aborter: a, sharer: newSharer(o.Sink, o.Pulse), ids: autoid.Filler{Take: o.Sink.TakeIDs}}
 }
 
 // Run aborts the transactions that loads leave undecided. When ctx ends, it ends the drafts and returns.

@@ -13,7 +13,8 @@ import (
 
 // Status is the state of a cluster.
 type Status struct {
-	Healthy bool `json:"healthy"`
+	Healthy      bool         `json:"healthy"`
+	Availability Availability `json:"availability"`
 	// Leader is the address of the frontend that leads, empty if none does.
 	Leader    string     `json:"leader"`
 	Frontends []Frontend `json:"frontends"`
@@ -39,6 +40,9 @@ type Health struct {
 	Behind     int64 `json:"version_incomplete"`
 	Moving     int64 `json:"moving"`
 	Unreadable int64 `json:"unreadable"`
+	// Unavailable lack a majority of healthy replicas, and AtRisk would after one more failure. Both overlap with the counts above.
+	Unavailable int64 `json:"unavailable"`
+	AtRisk      int64 `json:"at_risk"`
 }
 
 // Repair is a replica that is being filled from another one.
@@ -69,10 +73,15 @@ func Look(ctx context.Context, c Runner) (*Status, error) {
 		return nil, err
 	}
 	for _, r := range rows {
-		s.Databases = append(s.Databases, Health{
+		h := Health{
 			DB: r["DbName"], Tablets: r.number("TabletNum"), Healthy: r.number("HealthyNum"), Missing: r.number("ReplicaMissingNum"),
 			Behind: r.number("VersionIncompleteNum"), Moving: r.number("ReplicaRelocatingNum"), Unreadable: r.number("UnrecoverableNum"),
-		})
+			Unavailable: r.number("UnavailableNum"), AtRisk: r.number("AtRiskNum"),
+		}
+		if r["AtRiskNum"] == "" { // the leader is of 0.7.0 or older
+			h.AtRisk = h.Missing + h.Behind
+		}
+		s.Databases = append(s.Databases, h)
 	}
 	rows, err = ask(ctx, c, "SHOW PROC '/cluster_balance/running_tablets'")
 	if err != nil {
@@ -124,6 +133,7 @@ func (s *Status) judge(lost []Txn, found ...row) {
 			s.Leader = f.Address
 		}
 	}
+	s.Availability = s.availability(found)
 	if s.Leader == "" {
 		cure := "start the frontends that are down. If most are lost for good: dorisgo fe recover"
 		if !slices.ContainsFunc(s.Frontends, func(f Frontend) bool { return !f.Alive }) {
@@ -150,6 +160,8 @@ func (s *Status) judge(lost []Txn, found ...row) {
 	}
 	for _, b := range s.Backends {
 		switch {
+		case !b.Alive && s.Leader == "":
+			add("start it", "backend %s does not answer", b.Address)
 		case !b.Alive:
 			add("start it; if it is lost for good: dorisgo be drop "+b.Address, "backend %s does not answer", b.Address)
 		case b.Problem != "" && !b.Leaving:
@@ -204,10 +216,10 @@ func (p Problem) isSlowBackend() bool {
 	return strings.HasPrefix(p.What, "backend ") && strings.Contains(p.What, " slow ")
 }
 
-// WriteText writes the status on one screen: nodes, tablets, and what needs attention.
+// WriteText writes the status on one screen: what works, nodes, tablets, and what needs attention.
 func (s *Status) WriteText(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
-	fmt.Fprintln(w, "FRONTENDS")
+	fmt.Fprintf(w, "%s\nFRONTENDS\n", s.Availability.Summary)
 	for _, f := range s.Frontends {
 		role := f.Role
 		if f.Leads {
@@ -237,20 +249,7 @@ func (s *Status) WriteText(w io.Writer) error {
 	if err := t.Flush(); err != nil {
 		return err
 	}
-	var tablets, healthy, moving int64
-	for _, d := range s.Databases {
-		tablets, healthy, moving = tablets+d.Tablets, healthy+d.Healthy, moving+d.Moving
-	}
-	fmt.Fprintf(w, "TABLETS\n  %d of %d whole", healthy, tablets)
-	for _, part := range []struct {
-		n    int64
-		what string
-	}{{moving, "moving away from backends that leave"}, {int64(len(s.Repairs)), "replicas being copied"}} {
-		if part.n > 0 {
-			fmt.Fprintf(w, ", %d %s", part.n, part.what)
-		}
-	}
-	fmt.Fprintln(w)
+	s.writeTablets(w)
 	s.writeLag(w)
 	if err := writeRoutineLoads(w, s.RoutineLoads); err != nil {
 		return err
@@ -261,6 +260,22 @@ func (s *Status) WriteText(w io.Writer) error {
 		return err
 	}
 	return s.writeProblems(w)
+}
+
+func (s *Status) writeTablets(w io.Writer) {
+	a, all := s.Availability, s.allTablets()
+	if a.UnderReplicated == nil || a.Unavailable == nil {
+		fmt.Fprintf(w, "TABLETS\n  %d, whose state is not known without a leader\n", all.Tablets)
+		return
+	}
+	fmt.Fprintf(w, "TABLETS\n  %d of %d whole, %d under-replicated, %d unavailable", all.Healthy, all.Tablets, *a.UnderReplicated, *a.Unavailable)
+	if all.Moving > 0 {
+		fmt.Fprintf(w, ", %d moving away from backends that leave", all.Moving)
+	}
+	if len(s.Repairs) > 0 {
+		fmt.Fprintf(w, ", %d replicas being copied", len(s.Repairs))
+	}
+	fmt.Fprintln(w)
 }
 
 func (s *Status) writeLag(w io.Writer) {

@@ -75,7 +75,7 @@ func (l *login) connect(ctx context.Context) (*client.Conn, error) {
 
 // withCure adds what to do about a connection that cannot be had.
 func withCure(err error) error {
-	if none, ok := errors.AsType[client.UnreachableError](err); ok && !none.Full {
+	if none, ok := errors.AsType[client.UnreachableError](err); ok && !none.Refused {
 		return fmt.Errorf("%w. Name frontends that run with --host, and their MySQL port with --port", err)
 	}
 	if client.WrongLogin(err) {

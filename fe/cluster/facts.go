@@ -29,6 +29,8 @@ type Facts struct {
 	Slow SlowLog
 	// LowOnSpace is why this frontend's disk takes no changes, if it does not; it may be nil.
 	LowOnSpace func() error
+	// Leaderless reports whether no leader is known and too few frontends answer to elect one; it may be nil.
+	Leaderless func() bool
 	// Router knows the suspects; nil if there are none.
 	Router *router.Router
 	// Full reports whether a backend's disks are above the high watermark.

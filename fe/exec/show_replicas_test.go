@@ -116,7 +116,7 @@ tablet1|replica1.2|be0|-1|3|3|-1|NULL|1000|0|11|NORMAL|NULL|-1|1|1|0|-1||||-1|
 			"db|t|t|t|db|table|part|table|true|1|0|SHOW TABLETS FROM `db`.`t` WHERE TabletId = tablet1;\n"},
 		{"SHOW TABLET 1", "", nil, `NULL|NULL|NULL|NULL|-1|-1|-1|-1|false|-1|0|NULL` + "\n"},
 		{"SHOW TABLE STATUS FROM db", "", []string{"Name", "Rows", "Avg_row_length", "Data_length", "Create_options"}, "t|16|375|6000|buckets=2 replication_num=3\n"},
-		{"SHOW PROC '/cluster_health/tablet_health'", "", []string{"DbName", "TabletNum", "HealthyNum", "ReplicaMissingNum", "VersionIncompleteNum", "UnrecoverableNum", "CloningNum"}, "db|2|0|2|0|0|1\n"},
+		{"SHOW PROC '/cluster_health/tablet_health'", "", []string{"DbName", "TabletNum", "HealthyNum", "ReplicaMissingNum", "VersionIncompleteNum", "UnrecoverableNum", "CloningNum", "UnavailableNum", "AtRiskNum"}, "db|2|0|2|0|0|1|1|1\n"},
 		{"SHOW PROC '/cluster_balance/running_tablets/'", "", []string{"TabletId", "State", "SrcBe", "DestBe"}, "tablet0|RUNNING|be0|be2\n"},
 		{"SHOW PARTITIONS FROM t WHERE PartitionName = 't' ORDER BY PartitionId LIMIT 1", "PartitionId PartitionName VisibleVersion VisibleVersionTime State PartitionKey Range DistributionKey " +
 			"Buckets ReplicationNum StorageMedium CooldownTime RemoteStoragePolicy LastConsistencyCheckTime DataSize IsInMemory ReplicaAllocation IsMutable SyncWithBaseTables UnsyncTables CommittedVersion RowCount",

@@ -29,9 +29,12 @@ type activity struct {
 }
 
 type second struct {
-	Loads  int64 `json:"loads"`
-	Failed int64 `json:"failed"`
-	Rows   int64 `json:"rows"`
+	Loads   int64 `json:"loads"`
+	Failed  int64 `json:"failed"`
+	Rows    int64 `json:"rows"`
+	Commits int64 `json:"commits"`
+	// Delay is the longest time from a load's arrival to its commit, in microseconds. It is missing if there was no commit.
+	Delay int64 `json:"delay,omitempty"`
 	// The latencies are in microseconds, and missing if there was no load.
 	P50 int64 `json:"p50,omitempty"`
 	P99 int64 `json:"p99,omitempty"`
@@ -65,6 +68,7 @@ func pollActivity(ctx context.Context, v viewer) (any, error) {
 	}
 	var backends []*meta.Backend
 	v.Catalog.View(func(st *meta.State) { backends = st.Backends() })
+	now := time.Now().Unix()
 	replies := make([]*bepb.StatusReply, len(backends))
 	var wg sync.WaitGroup
 	for i, b := range backends {
@@ -75,12 +79,13 @@ func pollActivity(ctx context.Context, v viewer) (any, error) {
 	}
 	wg.Wait()
 
-	a := &activity{Seconds: curves(replies), Loads: map[string][]int64{}, Queues: []queue{}, WALs: []wals{}}
+	a := &activity{Loads: map[string][]int64{}, Queues: []queue{}, WALs: []wals{}}
 	for i, r := range replies {
 		if r == nil {
-			a.Warnings = append(a.Warnings, fmt.Sprintf("Backend %d does not answer: its loads, queues and WALs are missing here.", backends[i].ID))
+			a.Warnings = append(a.Warnings, fmt.Sprintf("Backend %d does not answer: its latest loads, its queues and its WALs are missing here.", backends[i].ID))
 			continue
 		}
+		v.past.add(reporter{v.user.Vars.User, backends[i].ID, backends[i].BootEpoch}, report{now, r.Seconds})
 		busy := map[int64]*bepb.TableActivity{}
 		for _, t := range r.Tables {
 			busy[t.TableId] = t
@@ -89,6 +94,7 @@ func pollActivity(ctx context.Context, v viewer) (any, error) {
 			a.add(place{tables[id].DB + "." + tables[id].Table, backends[i].ID}, busy[id], r.Wals[id])
 		}
 	}
+	a.Seconds = curves(v.past.sum(v.user.Vars.User, now))
 	return a, nil
 }
 
@@ -108,18 +114,13 @@ func (a *activity) add(at place, t *bepb.TableActivity, walFiles int64) {
 	}
 }
 
-func curves(replies []*bepb.StatusReply) []second {
-	seconds := make([]second, pulse.Window)
-	for age := range seconds {
-		var sum pulse.Second
-		for _, r := range replies {
-			if all := r.GetSeconds(); age < len(all) {
-				s := pulse.Second{Loads: all[age].Loads, Failed: all[age].Failed, Rows: all[age].Rows}
-				copy(s.Latencies[:], all[age].Latencies)
-				sum.Add(&s)
-			}
+func curves(sums []pulse.Second) []second {
+	seconds := make([]second, len(sums))
+	for age, s := range sums {
+		seconds[age] = second{
+			Loads: s.Loads, Failed: s.Failed, Rows: s.Rows, Commits: s.Commits, Delay: s.DelayUs,
+			P50: s.Latencies.Quantile(0.5).Microseconds(), P99: s.Latencies.Quantile(0.99).Microseconds(),
 		}
-		seconds[age] = second{sum.Loads, sum.Failed, sum.Rows, sum.Latencies.Quantile(0.5).Microseconds(), sum.Latencies.Quantile(0.99).Microseconds()}
 	}
 	return seconds
 }

@@ -95,5 +95,9 @@ func (p *Page) poll(ctx context.Context, f feed, v viewer) (value any, err error
 	defer doriserr.Catch(p.cfg.Logger, &err)
 	ctx, cancel := context.WithTimeout(ctx, pollTime)
 	defer cancel()
-	return f.poll(ctx, v)
+	value, err = f.poll(ctx, v)
+	if err != nil && ctx.Err() != nil {
+		err = doriserr.New(doriserr.Timeout, "The cluster has not answered within %s: nodes are down, cut off or overloaded. Trying again…", pollTime)
+	}
+	return value, err
 }

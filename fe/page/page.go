@@ -65,6 +65,7 @@ type Page struct {
 	cfg                       Config
 	handler                   http.Handler
 	streams, scripts, uploads quota
+	past                      past
 	// readers has a place for each upload that is being read or loaded.
 	readers chan struct{}
 	ended   context.Context

@@ -20,10 +20,11 @@ import (
 type viewer struct {
 	*Config
 	user *access.User
+	past *past
 }
 
 func (p *Page) viewer(r *http.Request, user string) viewer {
-	return viewer{&p.cfg, p.cfg.Catalog.NewUser(user, (&url.URL{Host: r.RemoteAddr}).Hostname())}
+	return viewer{&p.cfg, p.cfg.Catalog.NewUser(user, (&url.URL{Host: r.RemoteAddr}).Hostname()), &p.past}
 }
 
 // Run runs a SHOW statement. It implements admin.Runner.

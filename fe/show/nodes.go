@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"dorisgo/doriserr"
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/result"
 	"dorisgo/fe/session"
@@ -61,21 +62,51 @@ func askOthers[T any](ctx context.Context, s *request, what string, ask func(clu
 	wg.Wait()
 	for i, f := range others {
 		if errs[i] != nil {
-			s.user.Warn("frontend " + cluster.HostPort(f.Host, f.MySQL) + " does not list its " + what + ": " + errs[i].Error())
+			s.user.Warn("frontend " + cluster.HostPort(f.Host, f.MySQL) + " does not list its " + what + ": " + whyNoList(errs[i]))
 		}
 		add(f.Host, lists[i])
 	}
 }
 
-func showBackends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
+// whyNoList replaces the errors of a connection, whose texts tell a user nothing.
+func whyNoList(err error) string {
+	if doriserr.Decided(err) && !doriserr.Is(err, doriserr.Timeout) {
+		return err.Error()
+	}
+	return "it does not answer"
+}
+
+// unreached returns the ids of the backends that this frontend cannot connect to, if it has no leader.
+// Only a leader notes in the catalog that a backend has died.
+func (s *request) unreached(ctx context.Context) map[int64]bool {
+	if !s.leaderless {
+		return nil
+	}
+	var all []*meta.Backend
+	s.Catalog.View(func(st *meta.State) { all = st.Backends() })
+	errs := make([]error, len(all))
+	var wg sync.WaitGroup
+	for i, b := range all {
+		wg.Go(func() { errs[i] = s.Backends.Reach(ctx, b) })
+	}
+	wg.Wait()
+	ids := map[int64]bool{}
+	for i, b := range all {
+		ids[b.ID] = errs[i] != nil
+	}
+	return ids
+}
+
+func showBackends(ctx context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"BackendId", "Host", "HeartbeatPort", "BePort", "HttpPort", "BrpcPort", "ArrowFlightSqlPort", "LastStartTime", "LastHeartbeat",
 		"Alive", "SystemDecommissioned", "TabletNum", "DataUsedCapacity", "TrashUsedCapacity", "AvailCapacity", "TotalCapacity", "UsedPct", "MaxDiskUsedPct",
 		"RemoteUsedCapacity", "Tag", "ErrMsg", "Version", "Status", "HeartbeatFailureCounter", "NodeRole", "CpuCores", "Memory", "LiveSince", "RunningTasks", "Zone", "Machine"}}
 	beats := s.Cluster.Reports.Beats()
 	stored := s.storedOn(meta.CopyOf(s.Catalog))
+	unreached := s.unreached(ctx)
 	s.Catalog.View(func(st *meta.State) {
 		for _, b := range st.Backends() {
-			beat := result.Null
+			beat, alive := result.Null, b.Alive && !unreached[b.ID]
 			told, ok := beats[b.ID]
 			if ok {
 				beat = told.At.Format(time.DateTime)
@@ -92,7 +123,7 @@ func showBackends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 				avail, total = byteText(told.AvailBytes), byteText(told.TotalBytes)
 				percent = fmt.Sprintf("%.2f %%", 100*float64(told.TotalBytes-told.AvailBytes)/float64(told.TotalBytes))
 			}
-			has, trash, status := stored[b.ID], "", `{"isActive":`+strconv.FormatBool(b.Alive)
+			has, trash, status := stored[b.ID], "", `{"isActive":`+strconv.FormatBool(alive)
 			if !has.live.unreported {
 				used = byteText(has.live.bytes)
 			}
@@ -110,7 +141,7 @@ func showBackends(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 				trash = byteText(*told.TrashBytes)
 			}
 			r.Rows = append(r.Rows, []string{itoa(b.ID), b.Host, itoa(b.HeartbeatPort), itoa(b.RPCPort), itoa(b.HTTPPort), itoa(b.RPCPort), itoa(cmp.Or(told.Flight.GetPort(), -1)),
-				wallText(b.LastStartMs), beat, strconv.FormatBool(b.Alive), strconv.FormatBool(b.Decommissioned), itoa(has.tablets), used, trash, avail, total, percent, "", remote,
+				wallText(b.LastStartMs), beat, strconv.FormatBool(alive), strconv.FormatBool(b.Decommissioned), itoa(has.tablets), used, trash, avail, total, percent, "", remote,
 				backendTags(b), err, nodeVersion(b.Version), status + "}", "0", "mix", "", "", wallText(b.LastStartMs), "0", b.Site.Zone, b.Site.Machine})
 		}
 	})

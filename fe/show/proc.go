@@ -46,13 +46,19 @@ type tabletHealth struct {
 	// Nobody can read unreadable ones.
 	missing, behind, leaving, unreadable int
 	cloning                              int
+	// unavailable ones lack the majority that a write needs, and those atRisk would after one more failure.
+	unavailable, atRisk int
 }
 
 func (h *tabletHealth) add(want int, visible int64, t *tabletState) {
 	h.tablets++
 	alive, complete, staying := 0, 0, 0
+	holders := 0
 	for i := range t.replicas {
 		r := &t.replicas[i]
+		if !r.Cloning {
+			holders++
+		}
 		status := r.status(visible)
 		if status == "DEAD" {
 			continue
@@ -64,6 +70,11 @@ func (h *tabletHealth) add(want int, visible int64, t *tabletState) {
 				staying++
 			}
 		}
+	}
+	if majority := holders/2 + 1; complete < majority {
+		h.unavailable++
+	} else if complete == majority {
+		h.atRisk++
 	}
 	switch {
 	case staying >= want:
@@ -82,7 +93,7 @@ func (h *tabletHealth) add(want int, visible int64, t *tabletState) {
 func showTabletHealth(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"DbId", "DbName", "TabletNum", "HealthyNum", "ReplicaMissingNum", "VersionIncompleteNum", "ReplicaRelocatingNum", "RedundantNum",
 		"ReplicaMissingForTagNum", "ForceRedundantNum", "ColocateMismatchNum", "ColocateRedundantNum", "NeedFurtherRepairNum", "UnrecoverableNum",
-		"ReplicaCompactionTooSlowNum", "InconsistentNum", "OversizeNum", "CloningNum"}}
+		"ReplicaCompactionTooSlowNum", "InconsistentNum", "OversizeNum", "CloningNum", "UnavailableNum", "AtRiskNum"}}
 	var dbs []*meta.Database
 	tables := map[int64][]*meta.Table{}
 	s.Catalog.View(func(st *meta.State) {
@@ -108,7 +119,7 @@ func showTabletHealth(_ context.Context, s *request, _ *ddl.Show) (*Result, erro
 			}
 		}
 		r.Rows = append(r.Rows, []string{itoa(d.ID), d.Name, itoa(h.tablets), itoa(h.healthy), itoa(h.missing), itoa(h.behind), itoa(h.leaving), "0", "0", "0", "0", "0", "0",
-			itoa(h.unreadable), "0", "0", "0", itoa(h.cloning)})
+			itoa(h.unreadable), "0", "0", "0", itoa(h.cloning), itoa(h.unavailable), itoa(h.atRisk)})
 	}
 	return r, nil
 }

@@ -19,7 +19,7 @@ type Schema struct {
 
 // Schema takes the databases and tables that a user sees now.
 func (s *Server) Schema(user *access.User) Schema {
-	r := &request{s, user}
+	r := &request{Server: s, user: user}
 	return Schema{r, r.visible()}
 }
 

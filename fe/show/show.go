@@ -41,6 +41,7 @@ type Result struct {
 // Backends is what SHOW asks of backends.
 type Backends interface {
 	cluster.TrashKeepers
+	Reach(ctx context.Context, be *meta.Backend) error
 	Groups(ctx context.Context, be *meta.Backend, r *bepb.GroupsRequest) (*bepb.GroupsReply, error)
 	StreamLoads(ctx context.Context, be *meta.Backend, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error)
 }
@@ -68,6 +69,8 @@ type Server struct {
 type request struct {
 	*Server
 	user *access.User
+	// leaderless says that this frontend answers in place of a leader that it cannot find.
+	leaderless bool
 }
 
 // form is one kind of SHOW.
@@ -116,7 +119,7 @@ const withoutLeader = "the cluster has no leader: what backends report to it is 
 // Run checks a user's SHOW and answers it. If the leader knows more, that gets the statement's
 // text, sql. If sql is empty the statement runs here, as a forwarded one must.
 func (s *Server) Run(ctx context.Context, user *access.User, st *ddl.Show, sql string) (*Result, error) {
-	f, req := forms[st.Kind], &request{s, user}
+	f, req := forms[st.Kind], &request{Server: s, user: user}
 	if f.catchUp != nil {
 		if err := f.catchUp(user, ctx); err != nil {
 			return nil, err
@@ -133,6 +136,7 @@ func (s *Server) Run(ctx context.Context, user *access.User, st *ddl.Show, sql s
 			return r, err
 		}
 		user.Warn(withoutLeader)
+		req.leaderless = true
 	}
 	r, err := f.show(ctx, req, st)
 	if err != nil {
@@ -142,6 +146,9 @@ func (s *Server) Run(ctx context.Context, user *access.User, st *ddl.Show, sql s
 }
 
 func (s *request) askLeader(ctx context.Context, sql string) (*Result, error) {
+	if s.Cluster.Leaderless != nil && s.Cluster.Leaderless() { // a status has several statements, and each would wait in vain
+		return nil, cluster.ErrNoLeader
+	}
 	reply, err := s.Cluster.AskLeader(ctx, s.user, sql, cluster.ShowTimeout)
 	r := &Result{Columns: reply.GetColumns()}
 	for _, row := range reply.GetRows() {

@@ -21,7 +21,7 @@ func (s *Server) SlowQueries(ctx context.Context, user *access.User, limit int32
 	ask := func(others cluster.Frontends, ctx context.Context, f *meta.Frontend) ([]*fepb.SlowQuery, error) {
 		return others.SlowQueries(ctx, f, r)
 	}
-	askOthers(ctx, &request{s, user}, "slow queries", ask, func(_ string, list []*fepb.SlowQuery) { all = append(all, list...) })
+	askOthers(ctx, &request{Server: s, user: user}, "slow queries", ask, func(_ string, list []*fepb.SlowQuery) { all = append(all, list...) })
 	slices.SortStableFunc(all, func(a, b *fepb.SlowQuery) int { return cmp.Compare(b.StartMs+b.Ms, a.StartMs+a.Ms) })
 	return all
 }

@@ -3,7 +3,6 @@ package show
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -109,7 +108,7 @@ func (s *Server) streamLoads(ctx context.Context, q *bepb.StreamLoadsRequest) ([
 	for i, b := range backends {
 		g.Go(func() (err error) {
 			if lists[i], err = s.Backends.StreamLoads(ctx, b, q); err != nil && !suspects.Broken(b.ID) {
-				return fmt.Errorf("backend %d (%s) cannot list its Stream Loads: %w", b.ID, b.Host, err)
+				return doriserr.New(doriserr.KindOf(err), "backend %d (%s) cannot list its Stream Loads: %s", b.ID, b.Host, whyNoList(err))
 			}
 			return nil
 		})

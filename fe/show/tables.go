@@ -176,7 +176,7 @@ func (s *Server) FieldList(ctx context.Context, user *access.User, table string)
 	if err := user.Check("DESCRIBE", meta.Scope{DB: user.Vars.DB, Table: table}); err != nil {
 		return nil, err
 	}
-	t, err := (&request{s, user}).shownTable(ddl.TableName{Table: table})
+	t, err := (&request{Server: s, user: user}).shownTable(ddl.TableName{Table: table})
 	if err != nil {
 		return nil, err
 	}
@@ -257,14 +257,14 @@ func defaultText(c *meta.Column) string {
 
 // Describe answers DESC t.
 func (s *Server) Describe(user *access.User, st *ddl.Describe) (*Result, error) {
-	t, err := (&request{s, user}).shownTable(st.Name)
+	t, err := (&request{Server: s, user: user}).shownTable(st.Name)
 	if err != nil {
 		return nil, err
 	}
 	r := Columns(user, t, false)
 	if st.All && t.Buckets > 0 {
 		r = allColumns(user, t)
-		r.Rows = append(r.Rows, (&request{s, user}).materializedColumns(cmp.Or(st.Name.DB, user.Vars.DB), t)...)
+		r.Rows = append(r.Rows, (&request{Server: s, user: user}).materializedColumns(cmp.Or(st.Name.DB, user.Vars.DB), t)...)
 	}
 	if st.Column != "" {
 		r.Rows = slices.DeleteFunc(r.Rows, func(row []string) bool { return !eval.Like(st.Column, row[0]) })

@@ -1,4 +1,4 @@
-// Package pulse counts the loads of each table, second by second, for the curves of the
+// Package pulse counts the loads and commits of each table, second by second, for the curves of the
 // web page. It needs no goroutine: a second's slot is cleared when it is used again.
 package pulse
 
@@ -47,11 +47,15 @@ func (l *Latencies) Quantile(q float64) time.Duration {
 type Second struct {
 	Loads, Failed, Rows int64
 	Latencies           Latencies
+	// Commits ended in this second. DelayUs is the longest time that a load of theirs took from its arrival to its commit.
+	Commits, DelayUs int64
 }
 
 // Add adds other loads.
 func (s *Second) Add(o *Second) {
 	s.Loads, s.Failed, s.Rows = s.Loads+o.Loads, s.Failed+o.Failed, s.Rows+o.Rows
+	s.Commits += o.Commits
+	s.DelayUs = max(s.DelayUs, o.DelayUs)
 	for i, n := range &o.Latencies {
 		s.Latencies[i] += n
 	}
@@ -72,9 +76,33 @@ type slot struct {
 // Add counts a load that began at start and is answered now.
 func (t *Tables) Add(table int64, start time.Time, rows int64, stored bool) {
 	now := time.Now()
-	unix, took := now.Unix(), bucket(now.Sub(start))
+	took := bucket(now.Sub(start))
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	s := t.second(table, now.Unix())
+	if !stored {
+		s.Failed++
+		return
+	}
+	s.Loads++
+	s.Rows += rows
+	s.Latencies[took]++
+}
+
+// AddCommit counts a commit that ends now, and whose first load arrived at first. That is zero if it is not known.
+func (t *Tables) AddCommit(table int64, first time.Time) {
+	now := time.Now()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := t.second(table, now.Unix())
+	s.Commits++
+	if !first.IsZero() {
+		s.DelayUs = max(s.DelayUs, now.Sub(first).Microseconds())
+	}
+}
+
+// second returns a table's counts of the present second. t.mu is held.
+func (t *Tables) second(table, unix int64) *Second {
 	at := t.slot(unix)
 	if at.unix != unix || at.tables == nil {
 		*at = slot{unix, map[int64]*Second{}}
@@ -84,13 +112,7 @@ func (t *Tables) Add(table int64, start time.Time, rows int64, stored bool) {
 		s = &Second{}
 		at.tables[table] = s
 	}
-	if !stored {
-		s.Failed++
-		return
-	}
-	s.Loads++
-	s.Rows += rows
-	s.Latencies[took]++
+	return s
 }
 
 func (t *Tables) slot(unix int64) *slot { return &t.slots[uint64(unix)%uint64(len(t.slots))] }

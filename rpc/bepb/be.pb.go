@@ -7330,7 +7330,10 @@ type LoadSecond struct {
 	Failed int64                  `protobuf:"varint,2,opt,name=failed,proto3" json:"failed,omitempty"`
 	Rows   int64                  `protobuf:"varint,3,opt,name=rows,proto3" json:"rows,omitempty"`
 	// The buckets of a pulse.Latencies.
-	Latencies     []uint32 `protobuf:"varint,4,rep,packed,name=latencies,proto3" json:"latencies,omitempty"`
+	Latencies []uint32 `protobuf:"varint,4,rep,packed,name=latencies,proto3" json:"latencies,omitempty"`
+	// As in pulse.Second. Releases up to 0.7.0 send neither.
+	Commits       int64 `protobuf:"varint,5,opt,name=commits,proto3" json:"commits,omitempty"`
+	DelayUs       int64 `protobuf:"varint,6,opt,name=delay_us,json=delayUs,proto3" json:"delay_us,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7391,6 +7394,20 @@ func (x *LoadSecond) GetLatencies() []uint32 {
 		return x.Latencies
 	}
 	return nil
+}
+
+func (x *LoadSecond) GetCommits() int64 {
+	if x != nil {
+		return x.Commits
+	}
+	return 0
+}
+
+func (x *LoadSecond) GetDelayUs() int64 {
+	if x != nil {
+		return x.DelayUs
+	}
+	return 0
 }
 
 type TrashRequest struct {
@@ -8668,13 +8685,15 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\tmax_bytes\x18\x05 \x01(\x03R\bmaxBytes\x12\x15\n" +
 	"\x06age_ms\x18\x06 \x01(\x03R\x05ageMs\x12\x1c\n" +
 	"\n" +
-	"seal_in_ms\x18\a \x01(\x03R\bsealInMs\"l\n" +
+	"seal_in_ms\x18\a \x01(\x03R\bsealInMs\"\xa1\x01\n" +
 	"\n" +
 	"LoadSecond\x12\x14\n" +
 	"\x05loads\x18\x01 \x01(\x03R\x05loads\x12\x16\n" +
 	"\x06failed\x18\x02 \x01(\x03R\x06failed\x12\x12\n" +
 	"\x04rows\x18\x03 \x01(\x03R\x04rows\x12\x1c\n" +
-	"\tlatencies\x18\x04 \x03(\rR\tlatencies\"$\n" +
+	"\tlatencies\x18\x04 \x03(\rR\tlatencies\x12\x18\n" +
+	"\acommits\x18\x05 \x01(\x03R\acommits\x12\x19\n" +
+	"\bdelay_us\x18\x06 \x01(\x03R\adelayUs\"$\n" +
 	"\fTrashRequest\x12\x14\n" +
 	"\x05clean\x18\x01 \x01(\bR\x05clean\";\n" +
 	"\n" +

@@ -41,8 +41,8 @@ func TestPage(t *testing.T) {
 	watchJob(c, b)
 
 	b.view("overview")
-	b.see(`Loads per second [1-9].* Rows per second [1-9].* Load latency [\d.]+ m?s`)
-	b.until(`[...document.querySelectorAll('.plot .curve.accent')].filter(c => c.getBBox().height > 0).length === 3`)
+	b.see(`Loads and commits per second [1-9].* Rows per second [1-9].* Load latency [\d.]+ m?s.* Delay until visible [\d.]+ m?s`)
+	b.until(`[...document.querySelectorAll('.plot .curve.accent')].filter(c => c.getBBox().height > 0).length === 4`)
 	b.shoot("overview")
 	findMetrics(c)
 
@@ -52,7 +52,7 @@ func TestPage(t *testing.T) {
 	b.keys("#user", "root\r")
 	b.view("overview")
 	check(t, c.backends[2].Process.Kill())
-	b.see(`Backend 127\S+ does not answer Start it.* Backends up 2 of 3`)
+	b.see(`Backend 127\S+ does not answer. Start it.* Backends up 2 of 3`)
 	b.shoot("backend-down")
 
 	b.view("tables")

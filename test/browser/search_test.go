@@ -171,7 +171,7 @@ func TestOneTimeZone(t *testing.T) {
 	c.exec("CREATE DATABASE shop; SET GLOBAL time_zone = '+05:30'")
 	// The answer is an error, and no table is made.
 	ask(t.Context(), "POST", c.leader.URL+"/write?db=shop", "cpu,host=a")
-	b.see("Loads per second")
+	b.see("Loads and commits per second")
 	b.view("errors")
 	b.see(`Time zone: \+05:30 .* shop.cpu`)
 	b.until(`(shown => Math.abs(Date.parse(shown.replace(',', ' ' + new Date(Date.now() + 198e5).getUTCFullYear()) + ' +0530') - Date.now()) < 6e5)(

@@ -11,7 +11,7 @@ import {failure} from './result.js';
 import * as sidebar from './sidebar.js';
 import * as sql from './sql.js';
 import * as trace from './trace.js';
-import {views} from './views.js';
+import {outage, views} from './views.js';
 
 let view, stream, paused = false, pointer = null;
 let feeds = {}; // the last event of each
@@ -74,7 +74,8 @@ function connect() {
   stream = new AbortController();
   api.follow(view.feeds, stream.signal, (name, event) => {
     feeds[name] = event;
-    showLink('ok', 'Live');
+    if (feeds.cluster?.value && outage(feeds.cluster.value)) showLink('bad', 'Outage');
+    else showLink(feeds.cluster?.error && !feeds.cluster.denied ? 'warn' : 'ok', 'Live');
     offers[name]?.(event);
     queueMicrotask(draw); // a mistake in drawing is not a lost connection
   }, why => showLink('bad', 'Offline', `${why}\nWhat you see may be out of date. Trying again…`));

@@ -57,21 +57,29 @@ function shown(event, draw) {
 const sentence = text => text.charAt(0).toUpperCase() + text.slice(1);
 const matches = (name, filter) => name.toLowerCase().includes(filter.trim().toLowerCase());
 
+// outage reports whether a status says that some reads or writes fail.
+export const outage = c => c.availability.writes !== 'all';
+
 function verdict(c) {
   const listed = (tone, list) => (list ?? []).map(p => notice(tone, h('b', sentence(p.problem)), '\n', sentence(p.cure)));
-  const well = notice('ok', h('b.dot', c.notices ? 'The cluster is healthy.' : 'All is well.'), ' Every node answers and every tablet has its replicas.');
-  return [c.healthy ? well : listed('warn', c.problems), listed('accent', c.notices)];
+  const well = c.notices ? ' The cluster is healthy.' : ' All is well.';
+  const tone = outage(c) ? 'bad' : c.healthy ? 'ok' : 'warn';
+  return [
+    notice(tone, h('b.dot', c.availability.summary), c.healthy ? well : c.problems.map(p => ['\n', h('span', sentence(p.problem), '. ', h('span.muted', sentence(p.cure)))])),
+    listed('accent', c.notices)];
 }
 
 function figures(c, activity) {
   const backends = c.backends ?? [], databases = c.databases ?? [];
   const figure = (name, value, note, tone = '') => h('div', h('dt', name), h(`dd.${tone}`, value, ' ', h('small', note)));
-  const share = (name, n, all) => figure(name, count(n), `of ${count(all)}`, n < all ? 'bad' : '');
+  const share = (name, n, all) => figure(name, count(n), `of ${count(all)}`, n === all ? '' : outage(c) ? 'bad' : 'warn');
+  const tablets = (name, n, tone) => figure(name, count(n), n == null ? 'not known' : `of ${count(sum(databases, d => d.tablets))}`, n ? tone : '');
   const total = key => bytes(backends.some(b => b[key] != null) ? sum(backends, b => b[key]) : null);
-  return h('dl.card.figures',
+  return h('dl.card.figures.row',
     share('Frontends up', sum(c.frontends, f => f.alive), c.frontends.length),
     share('Backends up', sum(backends, b => b.alive), backends.length),
-    share('Healthy tablets', sum(databases, d => d.healthy), sum(databases, d => d.tablets)),
+    tablets('Under-replicated tablets', c.availability.under_replicated_tablets, 'warn'),
+    tablets('Unavailable tablets', c.availability.unavailable_tablets, 'bad'),
     figure('Data', total('data_bytes')),
     figure('Recycle bin', total('recycle_bin_bytes')),
     figure('Trash', total('trash_bytes')),
@@ -86,10 +94,14 @@ function curves(all, pointer) {
   const seconds = all.slice(0, [10, 30, 60].find(n => oldest < n));
   const of = key => seconds.map(s => s[key]);
   const ms = key => of(key).map(us => us ? us / 1e3 : null);
-  return h('div.columns.three',
-    chart('Loads per second', linear, short, pointer, [{name: 'stored', tone: 'accent', values: of('loads'), filled: true}, {name: 'failed', tone: 'bad', values: of('failed')}]),
+  // Between two commits, the delay of the last one stands for as long as loads arrive.
+  const delays = ms('delay').map((v, age, each) => v ?? (seconds[age].loads ? each.slice(age).find(Boolean) : null) ?? null);
+  return h('div.columns.four',
+    chart('Loads and commits per second', linear, short, pointer, [
+      {name: 'loads', tone: 'accent', values: of('loads'), filled: true}, {name: 'commits', tone: 'second', values: of('commits')}, {name: 'failed', tone: 'bad', values: of('failed')}]),
     chart('Rows per second', linear, short, pointer, [{name: 'stored', tone: 'accent', values: of('rows'), filled: true}]),
-    chart('Load latency', logarithmic, duration, pointer, [{name: 'p50', tone: 'accent', values: ms('p50')}, {name: 'p99', tone: 'second', values: ms('p99')}]));
+    chart('Load latency', logarithmic, duration, pointer, [{name: 'p50', tone: 'accent', values: ms('p50')}, {name: 'p99', tone: 'second', values: ms('p99')}]),
+    chart('Delay until visible', logarithmic, duration, pointer, [{name: 'longest', tone: 'accent', values: delays}]));
 }
 
 function nodes(c) {
