@@ -1,5 +1,8 @@
-# The static binary and root certificates, for any user and a read-only root: make image
-FROM scratch
+# The static binary and root certificates, for any user and a read-only root.
+# "docker build ." compiles the source. "make image" builds the stage prebuilt from the files in bin/image.
+ARG GO_IMAGE=golang:1.26-bookworm
+
+FROM scratch AS base
 ARG VERSION=dev
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="dorisgo" \
@@ -7,13 +10,28 @@ LABEL org.opencontainers.image.title="dorisgo" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="$VERSION" \
       org.opencontainers.image.revision="$REVISION"
-# The binary, /licenses.txt, /etc/ssl/certs/ca-certificates.crt for S3 over HTTPS, and /data and /tmp, where every user may write.
-COPY bin/image/ /
 USER 65532:65532
-WORKDIR /data
-VOLUME /data
 EXPOSE 9030 8030 8040 9010 9011 9020 9060 9061
 HEALTHCHECK --interval=5s --timeout=10s --start-period=60s CMD ["/dorisgo", "health"]
 # One image for every role: standalone, fe start, be start.
 ENTRYPOINT ["/dorisgo"]
 CMD ["standalone", "--data-dir", "/data", "--set", "advertise_host=0.0.0.0"]
+
+# This stage precedes the one that needs GO_IMAGE, since Docker without BuildKit runs every stage up to its target.
+FROM base AS prebuilt
+COPY . /
+WORKDIR /data
+VOLUME /data
+
+FROM ${GO_IMAGE} AS build
+# The Makefile says why arm64 needs lld.
+RUN [ "$(go env GOHOSTARCH)" != arm64 ] || { apt-get update && apt-get install -y --no-install-recommends lld; }
+WORKDIR /src
+COPY . .
+RUN make image-files
+
+FROM base
+# The binary, /licenses.txt, /etc/ssl/certs/ca-certificates.crt for S3 over HTTPS, and /data and /tmp, where every user may write.
+COPY --from=build /src/bin/image/ /
+WORKDIR /data
+VOLUME /data

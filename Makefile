@@ -22,15 +22,19 @@ LESS_GC = env GOGC=400 GOMEMLIMIT=4GiB
 DATA_DIR ?= data
 PREFIX ?= /usr/local
 
-.PHONY: run help build test race clients bench lint proto compiler clean
+.PHONY: run demo help build test race clients bench lint proto compiler clean
 
 ## run: build the binary and start one FE and one BE in this shell.
 run: build
 	@./bin/dorisgo standalone --data-dir $(DATA_DIR) --hints
 
+## demo: build the binary and start a cluster of six processes under a light load.
+demo: build
+	@./bin/dorisgo demo $(DEMO_FLAGS)
+
 ## help: list the targets.
 help:
-	@awk -v first='run build test lint install' -f tools/help.awk Makefile
+	@awk -v first='run demo build test lint install' -f tools/help.awk Makefile
 
 ## build: the static binary bin/dorisgo, and the licences of what is in it.
 build: compiler
@@ -66,7 +70,7 @@ cross-amd64 cross-arm64: cross-%:
 	export GOARCH=$* CC=$(GNU_$*)-gcc CXX=$(GNU_$*)-g++ && \
 	  go build -o bin/$*/dorisgo -ldflags '$(LDFLAGS)' ./cmd/dorisgo && ./packaging/licenses >bin/$*/licenses.txt
 
-## install-test: installs the .deb, the tarball and a clone, and each runs the README's first job; needs root.
+## install-test: installs the .deb, the tarball and a clone, and each runs the README's first job; the .deb also runs the demo. Needs root.
 install-test:
 	$(MAKE) dist ARCHS=$(ARCH)
 	./packaging/test
@@ -78,18 +82,24 @@ compiler:
 	    echo "installing g++"; apt-get update -q && apt-get install -y -q g++; \
 	  else echo "dorisgo needs a C++ compiler: install g++ (Debian: apt-get install g++) and run make again" >&2; exit 1; fi; }
 
-.PHONY: image
-## image: the container image IMAGE. Its /data and /tmp belong to every user.
+.PHONY: image image-files image-test
+## image: the container image IMAGE, of a binary that this Linux machine builds. Its /data and /tmp belong to every user.
 IMAGE ?= dorisgo
 BINARY = bin/dorisgo
 # The root certificates of the image are this machine's, from where Debian, Red Hat, SUSE or Alpine keep them.
 CA_BUNDLE ?= $(firstword $(wildcard /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/ca-bundle.pem /etc/ssl/cert.pem))
-image: build
+image: image-files
+	docker build -q -t $(IMAGE) --build-arg VERSION=$(VERSION) --build-arg REVISION=$$(git rev-parse HEAD) --target prebuilt -f Dockerfile bin/image
+
+image-files: build
 	@grep -qs 'BEGIN CERTIFICATE' '$(CA_BUNDLE)' || { echo "the image needs root certificates: install the package ca-certificates, or name a PEM file with CA_BUNDLE=" >&2; exit 1; }
 	rm -rf bin/image && mkdir -p bin/image/data bin/image/tmp && chmod 1777 bin/image/* && ln $(BINARY) bin/image/dorisgo
 	umask 022 && mkdir -p bin/image/etc/ssl/certs && cat '$(CA_BUNDLE)' >bin/image/etc/ssl/certs/ca-certificates.crt
 	install -m 644 bin/licenses.txt bin/image
-	docker build -q -t $(IMAGE) --build-arg VERSION=$(VERSION) --build-arg REVISION=$$(git rev-parse HEAD) .
+
+## image-test: docker build and docker compose up --build in a fresh clone; needs Debian, and Docker with Compose 2.
+image-test: build
+	./packaging/test-image
 
 # Mold links a test binary that contains DuckDB in little more than half of the default
 # linker's CPU time, and gold, which Debian's binutils have, in two thirds.

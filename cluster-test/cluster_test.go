@@ -73,7 +73,7 @@ func newCluster(d *docker) *cluster {
 	if out, err := build.CombinedOutput(); err != nil {
 		d.tb.Fatalf("build the sidecar: %s\n%s", err, out)
 	}
-	c.tools = c.image("sidecar", map[string]string{"Dockerfile": "sidecar/Dockerfile", "sidecar": tool})
+	c.tools = c.image("sidecar", "", map[string]string{"Dockerfile": "sidecar/Dockerfile", "sidecar": tool})
 	var subnet netip.Prefix
 	c.net, subnet = c.network()
 	c.last = subnet.Addr().Next() // the gateway
@@ -108,7 +108,7 @@ func startCluster(d *docker, binaries ...string) *cluster {
 	c.tool = binaries[len(binaries)-1]
 	var images []string
 	for i, b := range binaries {
-		images = append(images, c.image(fmt.Sprintf("build-%d", i+1), map[string]string{"Dockerfile": "../Dockerfile", "bin/image/dorisgo": b}))
+		images = append(images, c.image(fmt.Sprintf("build-%d", i+1), "prebuilt", map[string]string{"Dockerfile": "../Dockerfile", "dorisgo": b}))
 	}
 	add := func(name string, last bool, command ...string) *node {
 		size := int64(0)

@@ -94,8 +94,9 @@ func (d *docker) atEnd(what string, f func(context.Context) error) {
 func (d *docker) labels() map[string]string { return map[string]string{runLabel: d.run} }
 
 // image builds an image of files, a Dockerfile and what it copies by their names in
-// the image's context, and returns its id. The run's label makes the id its own.
-func (d *docker) image(name string, files map[string]string) string {
+// the image's context, and returns its id. An empty stage is the last one.
+// The run's label makes the id its own.
+func (d *docker) image(name, stage string, files map[string]string) string {
 	d.tb.Helper()
 	r, w := io.Pipe()
 	go func() {
@@ -105,7 +106,7 @@ func (d *docker) image(name string, files map[string]string) string {
 	ctx, cancel := context.WithTimeout(d.ctx, dockerTime)
 	defer cancel()
 	res, err := d.cli.ImageBuild(ctx, r, client.ImageBuildOptions{
-		Tags: []string{d.run + ":" + name}, Labels: d.labels(), Remove: true, ForceRemove: true, Version: build.BuilderV1,
+		Tags: []string{d.run + ":" + name}, Labels: d.labels(), Remove: true, ForceRemove: true, Version: build.BuilderV1, Target: stage,
 	})
 	if err != nil {
 		d.tb.Fatalf("build the image: %s", err)
