@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dorisgo/client"
+	"dorisgo/cmd/dorisgo/demo"
 	"dorisgo/cmd/dorisgo/output"
 	"dorisgo/cmd/dorisgo/shell"
 	"dorisgo/internal/fsutil"
@@ -26,6 +27,7 @@ import (
 )
 
 func main() {
+	demo.RunChild()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	err := execute(ctx, root(), os.Args[1:])
@@ -93,14 +95,15 @@ func root() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "dorisgo",
 		Short: "An ingestion database for many small writes, with Apache Doris' interfaces",
-		Example: `  dorisgo standalone
+		Example: `  dorisgo demo
+  dorisgo standalone
   dorisgo sql
   dorisgo load --db shop --create orders.csv`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}
 	c.SetFlagErrorFunc(flagError)
-	c.AddCommand(versionCommand(), standaloneCommand(), feCommand(), beCommand(), clusterCommand(), tableCommand(), tabletCommand(), txnCommand(),
+	c.AddCommand(versionCommand(), standaloneCommand(), demoCommand(), feCommand(), beCommand(), clusterCommand(), tableCommand(), tabletCommand(), txnCommand(),
 		sqlCommand(), loadCommand(), connectCommand(), backupCommand(), walCommand(), orphansCommand(), configCommand(), debugCommand(), healthCommand(), benchCommand(), manCommand(), secretsCommand())
 	checkUsage(c)
 	// cobra's own flag needs a template for this text, which keeps the linker from dropping unused methods.

@@ -36,7 +36,7 @@ func TestPageIsCurrent(t *testing.T) {
 }
 
 // nodes are the commands that run until SIGTERM. All others print a result.
-var nodes = []string{"dorisgo be start", "dorisgo fe start", "dorisgo standalone"}
+var nodes = []string{"dorisgo be start", "dorisgo demo", "dorisgo fe start", "dorisgo standalone"}
 
 // TestResults: each command prints JSON on request, and does so on a real cluster in e2e.
 func TestResults(t *testing.T) {

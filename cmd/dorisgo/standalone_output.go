@@ -57,19 +57,18 @@ Any MySQL client connects too:
 
 Paste:
 
-    CREATE DATABASE db; USE db;
-    CREATE TABLE dt (id int(11) NOT NULL, name varchar(50) NULL, score int(11) NULL) ENGINE=OLAP
-      DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1
-      PROPERTIES ("replication_num" = "1", "group_commit_interval_ms" = "auto");
-    SET group_commit = sync_mode;
-    INSERT INTO dt VALUES (1, 'Bob', 90), (2, 'Alice', 99);
-    SELECT * FROM dt;
+    CREATE DATABASE IF NOT EXISTS db; USE db;
+    CREATE TABLE scores (id INT NOT NULL, name VARCHAR(50), score INT)
+      PROPERTIES ("group_commit_interval_ms" = "auto");
+    SET group_commit = async_mode, read_own_writes = on;
+    INSERT INTO scores VALUES (1, 'Bob', 90), (2, 'Alice', 99);
+    SELECT * FROM scores;
 
 Load a file by HTTP:
 
     printf '6,Amy,60\n7,Ross,98\n' > data.csv
     curl --location-trusted -u root: -T data.csv -H "group_commit:async_mode" -H "column_separator:," \
-         %s/api/db/dt/_stream_load
+         %s/api/db/scores/_stream_load
 `, reachable(host), p.MySQL, webAddress(host, p))
 	if files != "" {
 		fmt.Fprintf(w, `

@@ -3,6 +3,7 @@ package e2e
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,8 +43,16 @@ func TestFirstMinutes(t *testing.T) {
 		t.Errorf("the hints print\n%s", out)
 	}
 
+	script = ""
+	for _, block := range regexp.MustCompile("(?s)```sql\n(.*?)```").FindAllStringSubmatch(read(t, "../../README.md"), -1) {
+		script += block[1]
+	}
+	if out := run("sql", "-P", strconv.Itoa(a.mysql), "-e", script); strings.Count(out, "Alice") != 1 {
+		t.Errorf("after the hints, the README prints\n%s", out)
+	}
+
 	s := connect(t, a.address("db"))
-	if def := s.column("SHOW CREATE TABLE dt", "Create Table"); !strings.Contains(def, `"group_commit_interval_ms" = "auto"`) {
+	if def := s.column("SHOW CREATE TABLE scores", "Create Table"); !strings.Contains(def, `"group_commit_interval_ms" = "auto"`) {
 		t.Errorf("the INSERT waits long: %s", def)
 	}
 	eventually(t, readyTime, "the backup", func() (bool, string) {
