@@ -34,7 +34,7 @@ var mutations = []mutation{
 	{"frontend-identity: who is not admitted is not elected", "raftfsm/node.go", `n.transport = newTransport(w)`, `n.transport = newTransport(w)
 	n.transport.admitted.Store(true)`, "raftfsm", "TestWhoIsNotAdmittedIsNotElected"},
 
-	{"meta-epochs: older metadata are not asked", "rpc/peer/hello.go", `case h.MetaEpoch > there.MetaEpoch && !joins && h.Service != membership:`, `case false:`, "rpc/peer", "TestWhoMaySpeakToWhom"},
+	{"meta-epochs: older metadata are not asked", "rpc/peer/hello.go", `case h.MetaEpoch > there.MetaEpoch && !joins && !looksAround:`, `case false:`, "rpc/peer", "TestWhoMaySpeakToWhom"},
 	{"meta-epochs: nor obeyed", "rpc/peer/hello.go", `case h.MetaEpoch < there.MetaEpoch && !joins && !registers:`, `case false:`, "rpc/peer", "TestWhoMaySpeakToWhom"},
 	{"meta-epochs: who was given up stays away", "meta/epoch.go", `s.frontends[id] = &Frontend{ID: id, Dropped: true}`, ``, "raftfsm", "TestRecover"},
 	{"meta-epochs: a forgotten transaction is not gone", "meta/state_txn.go", ` && !s.Unreconciled(id)`, ``, "meta", "TestWhatMetadataForgotIsNotGone"},
