@@ -515,6 +515,7 @@ func (n *Node) serve() error {
 	g.Slow, n.Sink.Slow = n.slow, n.slow
 	g.Committed, g.Count = n.Metrics.Committed, n.pulse.AddCommit
 	g.Present, g.Pace = n.currentTable, n.Sink.Pace
+	g.ActiveTables = func() int { return int(n.lastReply.Load().GetActiveTables()) }
 	var err error
 	if n.Groups, err = groupcommit.New(g); err != nil {
 		return err

@@ -14,7 +14,7 @@ const (
 	// one for automatic intervals that nobody waits for. Either limiter saves up sealBurst seals.
 	sealSpacing = 10 * time.Millisecond
 	sealBurst   = 10
-	// commitsPerPause is the automatic interval of async groups under load, in commit calls.
+	// commitsPerPause is the least automatic interval of async groups, in commit calls.
 	commitsPerPause = 5
 	// parkedPause is the least time between two early seals for each WAL of the table
 	// that waits for its replay: loads are refused once there are ten of those.
@@ -94,6 +94,9 @@ func (q *queue) want() {
 // automatic, and clients wait. Its size then follows the load.
 func (q *queue) prompt() bool { return q.auto && (!q.async || q.wanted) }
 
+// usesBudget reports whether q is paced by the cluster's budget of commits.
+func (q *queue) usesBudget() bool { return q.auto && q.async && !q.wanted }
+
 // hasHalf reports whether q is a large sync group with half of the table's clients. It then waits neither for the
 // rest nor for the commit before it: one half's rows are decoded while the other's are written. t.mu is held.
 func (q *queue) hasHalf() bool {
@@ -155,6 +158,9 @@ func (q *queue) sealEarly() {
 	}
 	now := time.Now()
 	wait := min(lane.sealed.Add(pause).Sub(now), pauseCheck)
+	if q.usesBudget() {
+		wait = max(wait, t.commits.wait(now))
+	}
 	if q.auto && q.loads < lane.expected && !q.hasHalf() {
 		wait = max(wait, lane.expectedBy.Sub(now))
 	}
@@ -200,6 +206,9 @@ func (q *queue) enterLane() {
 		lane.sealed, lane.read, q.inLane = q.sealedAt, q.wanted, q.loads
 		if q.async {
 			q.sample = q.t.throttle.seal(q.work)
+		}
+		if q.usesBudget() {
+			q.t.commits.spend(q.sealedAt, q.t.m.opts.ActiveTables())
 		}
 	}
 }

@@ -92,41 +92,92 @@ func tableWithInterval(id int64, intervalMs int32) *meta.Table {
 	return tb
 }
 
-// TestAutomaticInterval: a row after a pause is committed at once, and under load a group
-// takes five commit calls, however long the writes of its rows are.
+// TestAutomaticInterval: a row after a pause is committed at once, and under load a table
+// takes its share of the budget, unless its commits are slower than that.
 func TestAutomaticInterval(t *testing.T) {
 	for _, tc := range []struct {
 		name                string
 		write, commit, pace time.Duration
+		active              int
 		want                time.Duration
 	}{
-		{"usual", ms, 3 * ms, 0, 15 * ms},
-		{"quick commits", 0, ms / 10, 0, 10 * ms},
-		{"slow commits", ms, 10 * ms, 0, 50 * ms},
-		{"slow writes", 10 * ms, 3 * ms, 0, 15 * ms},
-		{"one commit at a time", 37 * ms, 3 * ms, 0, 40 * ms},
-		{"wide groups", ms, 3 * ms, 250 * ms, 250 * ms},
+		{"usual", ms, 3 * ms, 0, 1, 250 * ms},
+		{"a leader that counts no tables", ms, 3 * ms, 0, 0, 250 * ms},
+		{"ten active tables", ms, 3 * ms, 0, 10, 500 * ms},
+		{"a thousand active tables", ms, 3 * ms, 0, 1000, 2000 * ms},
+		{"slow commits", ms, 100 * ms, 0, 1, 500 * ms},
+		{"slow writes", 100 * ms, 3 * ms, 0, 1, 250 * ms},
+		{"one commit at a time", 397 * ms, 3 * ms, 0, 1, 400 * ms},
+		{"wide groups", ms, 3 * ms, 500 * ms, 1, 500 * ms},
 	} {
 		bubble(t, func(t *testing.T) {
-			p := startPaced(t, func(o *Options) { o.Pace = func(int64) time.Duration { return tc.pace } })
+			p := startPaced(t, func(o *Options) {
+				o.Pace = func(int64) time.Duration { return tc.pace }
+				o.ActiveTables = func() int { return tc.active }
+			})
 			defer p.end()
 			p.with(func() { p.takes["Write"], p.takes["Commit"] = tc.write, tc.commit })
 			tb := tableWithInterval(1, meta.AutoIntervalMs)
-			p.stream(tb, 0, 1500*ms, nil)
+			const loads = 100 // in ten seconds
+			trickle := func(first int64) {
+				for i := range int64(loads) {
+					p.mustAdd(newLoad(tb, true, first+i, 1))
+					time.Sleep(100 * ms)
+				}
+			}
+			trickle(0)
 			before := p.seals(SealAuto)
-			p.stream(tb, 1500, time.Second, nil)
-			if got, want := p.seals(SealAuto)-before, int(time.Second/tc.want); got < want-1 || got > want+1 {
-				t.Errorf("%s: %d groups in a second, want %d", tc.name, got, want)
+			trickle(loads)
+			if got, want := p.seals(SealAuto)-before, int(10*time.Second/tc.want); got < want-1 || got > want+1 {
+				t.Errorf("%s: %d groups in ten seconds, want %d", tc.name, got, want)
 			}
 			for i, async := range []bool{true, false} {
-				time.Sleep(time.Second)
+				time.Sleep(2 * maxAutoPause)
 				begin := time.Now()
-				p.untilCommitted(p.mustAdd(newLoad(tb, async, 2500+int64(i), 1)))
+				p.untilCommitted(p.mustAdd(newLoad(tb, async, 2*loads+int64(i), 1)))
 				if took := time.Since(begin); took > 5*ms+tc.write+tc.commit {
 					t.Errorf("%s: a row after a pause took %v", tc.name, took)
 				}
 			}
-			wantRows(t, p.f, 1, ints(0, 2502)...)
+			wantRows(t, p.f, 1, ints(0, 2*loads+2)...)
+		})
+	}
+}
+
+// TestAQuietTableSavesUpCommits: a few writes in a row do not wait for the budget, and later ones do.
+func TestAQuietTableSavesUpCommits(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		p := startPaced(t, nil)
+		defer p.end()
+		for i := range int64(6) {
+			took := p.untilCommitted(p.mustAdd(newLoad(tableWithInterval(1, meta.AutoIntervalMs), true, i, 1)))
+			if atOnce := took <= 15*ms; atOnce != (i < 5) {
+				t.Errorf("write %d took %v", i, took)
+			}
+		}
+	})
+}
+
+// TestWhoeverWaitsIgnoresTheBudget: each case comes while its table has the longest pause.
+func TestWhoeverWaitsIgnoresTheBudget(t *testing.T) {
+	tb := tableWithInterval(1, meta.AutoIntervalMs)
+	for name, wait := range map[string]func(*paced, Ack){
+		"a reader":              func(p *paced, ack Ack) { p.Want(tb.ID, ack.TxnID); p.untilCommitted(ack) },
+		"an UPDATE or TRUNCATE": func(p *paced, ack Ack) { p.Seal(tb.ID); p.untilCommitted(ack) },
+		"a sync load":           func(p *paced, _ Ack) { p.mustAdd(newLoad(tb, false, 1000, 1)) },
+	} {
+		bubble(t, func(t *testing.T) {
+			p := startPaced(t, func(o *Options) { o.ActiveTables = func() int { return 1000 } })
+			defer p.end()
+			ack := p.stream(tb, 0, 200*ms, nil)
+			if got := p.seals(SealAuto); got != 1 {
+				t.Fatalf("%d groups were committed before the pause", got)
+			}
+			begin := time.Now()
+			wait(p, ack)
+			if took := time.Since(begin); took > 6*ms {
+				t.Errorf("%s waited %v", name, took)
+			}
 		})
 	}
 }
@@ -240,7 +291,7 @@ func TestALongCommitSlowsNobodyElse(t *testing.T) {
 		p.with(func() { p.takes["Commit"] = 50 * time.Second })
 		p.mustAdd(newLoad(tableWithInterval(2, 1), false, 0, 1))
 		p.with(func() { p.takes["Commit"] = 3 * ms })
-		if took := p.untilCommitted(p.stream(tableWithInterval(1, meta.AutoIntervalMs), 0, 100*ms, nil)); took > 20*ms {
+		if took := p.untilCommitted(p.stream(tableWithInterval(1, meta.AutoIntervalMs), 0, 100*ms, nil)); took > minAutoPause {
 			t.Errorf("the last row took %v", took)
 		}
 	})
@@ -441,7 +492,7 @@ func TestFailingCommitsSlowEarlySeals(t *testing.T) {
 		add(30 * time.Second)
 		p.with(func() { clear(p.refuses) })
 		time.Sleep(2 * time.Minute) // the replays back off
-		if took := p.untilCommitted(add(time.Second)); took > 0 {
+		if took := p.untilCommitted(add(time.Second)); took > minAutoPause {
 			t.Errorf("the last row took %v", took)
 		}
 		wantRows(t, p.f, 1, ints(0, row)...)

@@ -63,6 +63,8 @@ type Options struct {
 	Present func(*meta.Table) *meta.Table
 	// Pace (may be nil) is the least time between two groups of a table that are not full.
 	Pace func(tableID int64) time.Duration
+	// ActiveTables (may be nil) is how many tables of the cluster share its budget of commits.
+	ActiveTables func() int
 	// Drafts is nil if every group begins before it takes loads.
 	Drafts Drafts
 	// Rand draws request ids of begins, concurrently, and never fails; nil means
@@ -85,6 +87,9 @@ func (o *Options) setDefaults() {
 	}
 	if o.Pace == nil {
 		o.Pace = func(int64) time.Duration { return 0 }
+	}
+	if o.ActiveTables == nil {
+		o.ActiveTables = func() int { return 0 }
 	}
 	o.MemLimit = cmp.Or(o.MemLimit, 64<<20)
 	o.MaxWALsPerTable = cmp.Or(o.MaxWALsPerTable, 10)

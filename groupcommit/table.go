@@ -39,6 +39,7 @@ type table struct {
 	opening     map[key]*opening
 	// asyncLane and syncLane pace early seals.
 	asyncLane, syncLane lane
+	commits             commitBudget
 	// seen are the request ids of all groups that are not yet released, oldest first.
 	seen []*requests
 	// parked wait for replay, by transaction id.

@@ -65,8 +65,13 @@ func (s *Server) notePressure(t *txn.Txn, bytes int64) {
 	}
 	var table *meta.Table
 	s.node.View(func(st *meta.State) { table = st.Table(t.TableID) })
-	if table != nil {
-		s.pressure.Add(table.ID, bytes, int32(table.GroupInterval().Milliseconds()), table.Props.GroupCommitDataBytes, time.Now())
+	if table == nil {
+		return
+	}
+	now := time.Now()
+	s.pressure.Add(table.ID, bytes, int32(table.GroupInterval().Milliseconds()), table.Props.GroupCommitDataBytes, now)
+	if table.AutoInterval() && t.Group != nil && t.Group.Async {
+		s.active.add(table.ID, t.Origin(), now)
 	}
 }
 

@@ -87,6 +87,7 @@ type Server struct {
 
 	logins   failedLogins
 	pressure router.Pressure
+	active   activeTables
 	hints    hints
 	feed     feed
 	// IDs counts for AUTO_INCREMENT columns.
@@ -357,6 +358,7 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 	}
 	reply := &fepb.HeartbeatReply{Visible: map[int64]int64{}, Term: s.node.Term(), FeatureLevel: level, RoomReturns: s.roomReturns.Load()}
 	reply.DeadAfterMs, reply.Suspects = s.cfg.DeadAfter.Milliseconds(), s.cfg.Router.Pinged()
+	reply.ActiveTables = int32(s.active.count(time.Now()))
 	// The index is read only now, so that it has each change that was made while the backend counted as dead.
 	s.node.View(func(st *meta.State) { reply.CatalogIndex, reply.ClockFsm = st.CatalogIndex(), st.Clock() })
 	// An earlier leader may have had newer reports. The backend repeats them all for a new term.

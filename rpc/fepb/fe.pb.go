@@ -2988,7 +2988,9 @@ type HeartbeatReply struct {
 	// The silence after which a backend counts as dead. Releases up to 0.6.0 send 0.
 	DeadAfterMs int64 `protobuf:"varint,42,opt,name=dead_after_ms,json=deadAfterMs,proto3" json:"dead_after_ms,omitempty"`
 	// As in Hints.
-	Suspects      map[int64]Suspicion `protobuf:"bytes,43,rep,name=suspects,proto3" json:"suspects,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value,enum=dorisgo.fepb.Suspicion"`
+	Suspects map[int64]Suspicion `protobuf:"bytes,43,rep,name=suspects,proto3" json:"suspects,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value,enum=dorisgo.fepb.Suspicion"`
+	// The number of tables that share the cluster's budget of commits. Releases up to 0.7.0 send 0.
+	ActiveTables  int32 `protobuf:"varint,50,opt,name=active_tables,json=activeTables,proto3" json:"active_tables,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3105,6 +3107,13 @@ func (x *HeartbeatReply) GetSuspects() map[int64]Suspicion {
 		return x.Suspects
 	}
 	return nil
+}
+
+func (x *HeartbeatReply) GetActiveTables() int32 {
+	if x != nil {
+		return x.ActiveTables
+	}
+	return 0
 }
 
 type BeginRequest struct {
@@ -7681,7 +7690,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x04warm\x18\x17 \x01(\bR\x04warm\x12\x1b\n" +
 	"\tcold_debt\x18\x19 \x01(\x05R\bcoldDebt\x12\x1d\n" +
 	"\n" +
-	"dead_bytes\x18\x18 \x01(\x03R\tdeadBytes\"\xee\x04\n" +
+	"dead_bytes\x18\x18 \x01(\x03R\tdeadBytes\"\x93\x05\n" +
 	"\x0eHeartbeatReply\x12#\n" +
 	"\rcatalog_index\x18\x01 \x01(\x04R\fcatalogIndex\x12C\n" +
 	"\avisible\x18\x02 \x03(\v2).dorisgo.fepb.HeartbeatReply.VisibleEntryR\avisible\x12\x1c\n" +
@@ -7694,7 +7703,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\froom_returns\x18( \x01(\x04R\vroomReturns\x12\x1b\n" +
 	"\tclock_fsm\x18) \x01(\x03R\bclockFsm\x12\"\n" +
 	"\rdead_after_ms\x18* \x01(\x03R\vdeadAfterMs\x12F\n" +
-	"\bsuspects\x18+ \x03(\v2*.dorisgo.fepb.HeartbeatReply.SuspectsEntryR\bsuspects\x1a:\n" +
+	"\bsuspects\x18+ \x03(\v2*.dorisgo.fepb.HeartbeatReply.SuspectsEntryR\bsuspects\x12#\n" +
+	"\ractive_tables\x182 \x01(\x05R\factiveTables\x1a:\n" +
 	"\fVisibleEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aT\n" +

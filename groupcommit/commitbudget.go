@@ -1,0 +1,34 @@
+package groupcommit
+
+import "time"
+
+// commitBudget paces a table's async groups that have the interval auto and that nobody waits for.
+//
+// Every commit passes the leader, so a limit for each table or each backend would let the leader's work grow with
+// their number. Instead, the leader counts the active tables of the whole cluster (Options.ActiveTables), and each of
+// them takes an equal share of clusterCommits. A table saves up the share that it does not use, so the first few writes
+// after a quiet time are committed at once. No group waits for longer than maxAutoPause.
+type commitBudget struct {
+	// spentUntil is the time up to which the table has used its share.
+	spentUntil time.Time
+}
+
+const (
+	// clusterCommits is the budget of the whole cluster, in commits a second.
+	clusterCommits = 20
+	// minAutoPause and maxAutoPause bound the time that one commit takes from a table's share.
+	// The longest pause leaves the commit a second of the 3 s that are promised.
+	minAutoPause, maxAutoPause = 250 * time.Millisecond, 2 * time.Second
+	// savedShare is how much of its share a table can save up.
+	savedShare = time.Second
+)
+
+// wait is how long it takes until the table may seal a group.
+func (b *commitBudget) wait(now time.Time) time.Duration { return b.spentUntil.Add(-savedShare).Sub(now) }
+
+// spend counts a seal. One that came early, as that of a full group, does not add to the next group's pause.
+func (b *commitBudget) spend(now time.Time, activeTables int) {
+	pause := min(max(time.Duration(activeTables)*time.Second/clusterCommits, minAutoPause), maxAutoPause)
+	ahead := min(max(b.spentUntil.Sub(now), 0), savedShare)
+	b.spentUntil = now.Add(ahead + pause)
+}
