@@ -1,8 +1,12 @@
 package be
 
 import (
+	"bytes"
 	"context"
 	"io"
+	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"dorisgo/be/directwrite"
 	"dorisgo/be/streamload"
@@ -25,7 +29,7 @@ func (n *Node) direct() *direct.Node {
 	}}
 }
 
-// WriteDirect runs a direct write of a user who has logged in, on the caller's goroutine.
+// WriteDirect runs a direct write of a user who has logged in, on the caller's goroutine. After an error, nothing is stored.
 func (n *Node) WriteDirect(ctx context.Context, h *bepb.DirectHead, body io.Reader) (*bepb.DirectReply, error) {
 	if !n.inflight.Enter() {
 		return nil, doriserr.New(doriserr.NotAdmitted, "backend %d is starting or stopping", n.ID)
@@ -51,7 +55,17 @@ func (n *Node) WriteDirect(ctx context.Context, h *bepb.DirectHead, body io.Read
 	return reply, nil
 }
 
-// serveDirect runs a direct write that a frontend passes on.
+// serveSmallDirect runs a direct write that a frontend passes on in one message.
+func (n *Node) serveSmallDirect(ctx context.Context, r *bepb.DirectWriteRequest) (proto.Message, error) {
+	if r.TimeoutMs > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Duration(r.TimeoutMs)*time.Millisecond)
+		defer cancel()
+	}
+	return n.WriteDirect(ctx, r.Head, bytes.NewReader(r.Data))
+}
+
+// serveDirect runs a direct write that a frontend passes on as a stream.
 func (n *Node) serveDirect(stream bepb.Backend_DirectWriteServer) error {
 	first, err := stream.Recv()
 	if err != nil {

@@ -45,9 +45,11 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	n.audit = audit.EventsOf(cfg.Audit, func(user string) bool { return n.Catalog.User(user) != nil })
 	n.Resolver = &write.Resolver{Catalog: n.Catalog, Sink: n.Sink, Self: cfg.Pool.Self()}
 	n.Resolver.Guard = &priv.Guard{User: n.Catalog.User, Report: n.Resolver.ReportLogin, CatchUp: n.Resolver.CatchUp, TicketKeys: cfg.Pool.Self().TicketKeys}
+	n.forwarder.peers = peers
 	n.Writer = write.NewWriter(write.Options{
 		BackendID: n.ID, Tables: n.Resolver, Groups: n.Groups, Pulse: &n.pulse, Sink: n.Sink, HasKeys: peers.HasKeys, MaxRowBytes: cfg.MaxRowBytes,
 		PublishWait: cmp.Or(cfg.Groups.CommitTimeout, 180*time.Second) / 2, ForceSync: cfg.WaitGroups, Suspicion: n.suspicion, Logger: n.log,
+		Forwarder: &n.forwarder,
 		Scan: func(ctx context.Context, r *bepb.QueryRequest, take func(*block.Block) error) error {
 			return n.executor.Scan(ctx, r, take)
 		},

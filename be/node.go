@@ -193,6 +193,7 @@ type Node struct {
 	// lastReply is the leader's last answer to a heartbeat, and answered its time.
 	lastReply atomic.Pointer[fepb.HeartbeatReply]
 	answered  atomic.Pointer[time.Time]
+	forwarder forwarder
 	// placed is the last result of placement.
 	placed atomic.Pointer[placement]
 	// pulse counts loads and commits for the web page.
@@ -526,6 +527,7 @@ func (n *Node) serve() error {
 	}
 	n.rpc = peer.NewServer(cfg.Pool.Self())
 	peer.HandleBatches(n.rpc, peer.LoadService, n.loads.HandleBatch)
+	peer.HandleCalls(n.rpc, peer.DirectService, n.serveSmallDirect)
 	n.rpc.HandleMessages(peer.WitnessService, n.serveCopies)
 	x := n.executor // the storage uses its cache already
 	x.Self, x.Storage, x.Peers, x.Duck, x.ReadFiles = n.ID, n.Engine, peers, n.queries, n.files.Read
@@ -561,6 +563,7 @@ func (n *Node) serve() error {
 	n.wg.Go(func() { retryWALs(n.ctx, n.Catalog, n.Groups.Retry) })
 	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, n.Groups.Review) })
 	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, giveUpOnDead(n.Catalog.Backends, cfg.Pool.HangUp)) })
+	n.wg.Go(func() { n.forwarder.follow(n.ctx, n.Catalog) })
 	n.wg.Go(func() { n.Writer.Run(n.ctx) })
 	if cfg.NewHTTP != nil {
 		n.front.Ask(n.ready)

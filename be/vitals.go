@@ -54,6 +54,7 @@ func (n *Node) watchVitals(ctx context.Context, backends *berpc.Peers) {
 		readings := peers.Poll(ctx, others)
 		n.giveUpOnStuck(stuck, readings)
 		v.Peers, v.BestPeerUs = troubled(readings)
+		n.forwarder.noteLinks(v.Peers)
 		v.Frontends, _ = troubled(frontends.Poll(ctx, addrs))
 		for d, r := range disks.Poll(ctx, dirs) {
 			v.Disks[strings.ToValidUTF8(d.Dir, "?")] = probeOf(r)
@@ -127,6 +128,7 @@ func (n *Node) broken(id int64) bool { return n.suspicion(id) == fepb.Suspicion_
 // noteReply keeps the answer to a heartbeat. If the suspects have changed, it frees the work that waits for a sick backend or link.
 func (n *Node) noteReply(reply *fepb.HeartbeatReply) {
 	n.answered.Store(new(time.Now()))
+	n.forwarder.noteReply(reply)
 	before := n.lastReply.Swap(reply)
 	if maps.Equal(before.GetSuspects(), reply.Suspects) {
 		return

@@ -1,15 +1,18 @@
 package fe
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"dorisgo/direct"
 	"dorisgo/doriserr"
+	"dorisgo/internal/buffer"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/rpc/bepb"
@@ -38,18 +41,93 @@ func (n *Node) Direct() *direct.Node {
 	}}
 }
 
-// directPiece is the most bytes of a body in one message.
-const directPiece = 256 << 10
+const (
+	// directPiece is the most bytes of a body in one message.
+	directPiece = 256 << 10
+	// firstPiece is the memory that a body gets before any of it has arrived.
+	firstPiece = 16 << 10
+	// directTries is how many backends are offered a small body.
+	directTries = 3
+)
 
 // passDirect has the backends take turns: only the body says which tables a request is for.
 func (n *Node) passDirect(ctx context.Context, h *bepb.DirectHead, body io.Reader) (*bepb.DirectReply, error) {
-	be, err := n.dispatch.Redirect(ctx, nil, meta.OffMode)
+	be, err := n.directBackend(ctx)
 	if err != nil {
-		return nil, doriserr.New(doriserr.NoBackend, "%s", err)
+		return nil, err
 	}
 	if local := n.Backends.Local(be); local != nil {
 		return local.WriteDirect(ctx, h, body)
 	}
+	if h.Length > directPiece {
+		return n.streamDirect(ctx, be, h, body)
+	}
+	start := buffer.Get(firstPiece)
+	defer start.Release()
+	whole, err := readSmall(start, body)
+	if err != nil {
+		return nil, doriserr.New(doriserr.Timeout, "cannot read the body: %s", err)
+	}
+	if !whole {
+		return n.streamDirect(ctx, be, h, io.MultiReader(bytes.NewReader(start.B), body))
+	}
+	reply, err := n.sendSmall(ctx, be, h, start.B)
+	for try := 1; try < directTries && doriserr.Is(err, doriserr.NotAdmitted) && ctx.Err() == nil; try++ {
+		if be, err = n.directBackend(ctx); err == nil {
+			reply, err = n.sendSmall(ctx, be, h, start.B)
+		}
+	}
+	return reply, err
+}
+
+func (n *Node) directBackend(ctx context.Context) (*meta.Backend, error) {
+	be, err := n.dispatch.Redirect(ctx, nil, meta.OffMode)
+	if err != nil {
+		return nil, doriserr.New(doriserr.NoBackend, "%s", err)
+	}
+	return be, nil
+}
+
+// readSmall reads a body into b until it ends, or is too large for one message. b grows only as the bytes arrive.
+func readSmall(b *buffer.Buffer, body io.Reader) (whole bool, err error) {
+	for len(b.B) <= directPiece {
+		if len(b.B) == cap(b.B) {
+			b.Grow(3 * len(b.B))
+		}
+		n, err := body.Read(b.B[len(b.B):min(cap(b.B), directPiece+1)])
+		b.B = b.B[:len(b.B)+n]
+		if errors.Is(err, io.EOF) {
+			return true, nil
+		} else if err != nil {
+			return false, err
+		}
+	}
+	return false, nil
+}
+
+// sendSmall passes a whole body on, in one message if the backend takes that. After NotAdmitted, nothing is stored.
+func (n *Node) sendSmall(ctx context.Context, be *meta.Backend, h *bepb.DirectHead, body []byte) (*bepb.DirectReply, error) {
+	if be.FeatureLevel < meta.DirectCallLevel {
+		return n.streamDirect(ctx, be, h, bytes.NewReader(body))
+	}
+	r := &bepb.DirectWriteRequest{Head: h, Data: body, End: true}
+	if deadline, ok := ctx.Deadline(); ok {
+		r.TimeoutMs = max(time.Until(deadline).Milliseconds(), 1)
+	}
+	ctx, cancel := n.router.UntilSilent(ctx, be.ID)
+	defer cancel()
+	reply, err := n.Backends.WriteSmall(ctx, be, r)
+	switch {
+	case err == nil:
+		return reply, nil
+	case doriserr.Is(err, doriserr.NotAdmitted):
+		return nil, doriserr.Wrap(doriserr.NotAdmitted, err, "cannot pass the request on to backend %d", be.ID)
+	}
+	return nil, doriserr.New(doriserr.Unknown, "backend %d has not answered the request, and may have stored its rows: %s", be.ID, err)
+}
+
+// streamDirect passes a body on as it arrives.
+func (n *Node) streamDirect(ctx context.Context, be *meta.Backend, h *bepb.DirectHead, body io.Reader) (*bepb.DirectReply, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream, err := n.Backends.DirectWrite(ctx, be)

@@ -24,7 +24,9 @@ const (
 )
 
 // wait is how long it takes until the table may seal a group.
-func (b *commitBudget) wait(now time.Time) time.Duration { return b.spentUntil.Add(-savedShare).Sub(now) }
+func (b *commitBudget) wait(now time.Time) time.Duration {
+	return b.spentUntil.Add(-savedShare).Sub(now)
+}
 
 // spend counts a seal. One that came early, as that of a full group, does not add to the next group's pause.
 func (b *commitBudget) spend(now time.Time, activeTables int) {

@@ -25,6 +25,8 @@ const (
 	// The horizon is how long the pending work may take. It is well below the 3 s that are promised, so that
 	// commits can become much slower without warning. A long interval adds to it: a group that is sealed early has time to spare.
 	minHorizon, maxHorizon = 800 * time.Millisecond, 2500 * time.Millisecond
+	// throttleFrom is the part of the window from which loads are slowed down.
+	throttleFrom = 0.75
 	// minShare of the capacity is admitted even while nothing is committed, so that light loads outlast an outage.
 	minShare = 0.1
 	// throttleStep is how often the first waiter looks at the rate again, and how much unused rate is saved up.
@@ -92,13 +94,28 @@ func (th *throttle) window() float64 { return th.available() * th.horizon }
 // rate is the work that is admitted in a second now. It is infinite unless commits or compaction are behind. th.mu is held.
 func (th *throttle) rate() float64 {
 	rate := math.Inf(1)
-	if full := float64(th.pending) / th.window(); full > 0.75 {
+	if full := float64(th.pending) / th.window(); full > throttleFrom {
 		rate = th.available() * max(math.Pow(full, -4), minShare)
 	}
 	if th.mergeRate > 0 && time.Now().Before(th.mergeRateEnds) {
 		return min(rate, th.mergeRate)
 	}
 	return rate
+}
+
+// Saturated reports whether a table's loads would have to wait because this backend is behind with its commits.
+func (m *Manager) Saturated(tableID int64) bool {
+	found, ok := m.tables.Load(tableID)
+	if !ok {
+		return false
+	}
+	t := found.(*table)
+	if m.mem.pressed() && !t.light(0) {
+		return true
+	}
+	t.throttle.mu.Lock()
+	defer t.throttle.mu.Unlock()
+	return float64(t.throttle.pending) > throttleFrom*t.throttle.window()
 }
 
 // yield limits the rate to that of groups which wait so long for compaction, two at a time. No wait lifts the limit.

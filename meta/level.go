@@ -88,9 +88,13 @@ import (
 //
 // Level 7 is not released yet, and brings:
 //
+//   - a small direct write travels in one message, and a backend may forward an urgent load;
 //   - partition.retention_bytes does not count what statements and compactions add (Exemption);
 //   - a restored partition keeps the time of its last write.
 var FeatureLevel = 7 + uint32(len(trial))
+
+// DirectCallLevel is the feature level from which a backend takes a small direct write in one message, and knows urgent loads.
+const DirectCallLevel = 7
 
 // CatalogLeaseLevel is the feature level from which every leader respects leases on the catalog.
 const CatalogLeaseLevel = 6

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"dorisgo/doriserr"
+	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
 
@@ -21,6 +22,11 @@ type Backend struct {
 	Zone           string
 }
 
+// BackendOf describes a BE of the catalog.
+func BackendOf(b *meta.Backend) Backend {
+	return Backend{ID: b.ID, BootEpoch: b.BootEpoch, Alive: b.Alive, Decommissioned: b.Decommissioned, Zone: b.Site.Zone}
+}
+
 // Table is what a choice needs to know of a table.
 type Table struct {
 	ID int64
@@ -28,6 +34,11 @@ type Table struct {
 	OneBE bool
 	// Zone is preferred, unless it is empty.
 	Zone string
+}
+
+// TableOf describes a table of the catalog, whose loads prefer a zone.
+func TableOf(t *meta.Table, zone string) Table {
+	return Table{ID: t.ID, OneBE: t.Keys != meta.DuplicateKeys, Zone: zone}
 }
 
 // Router chooses BEs by the catalog, the leader's newest hints and the stops that BEs announce.

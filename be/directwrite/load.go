@@ -91,7 +91,7 @@ func (p *tablePart) isUrgent() bool {
 
 // open opens a load of the part. The load never fails for its bad rows, since the protocol's answer reports them.
 func (p *tablePart) open(mode meta.CommitMode) (*partSource, error) {
-	d := &partSource{fieldFiller: fieldFiller{tablePart: p}, options: ingest.Options{Mode: mode.String(), Ratio: 1, RatioSet: true, Urgent: p.isUrgent(), SkipEmpty: true}}
+	d := &partSource{fieldFiller: fieldFiller{tablePart: p}, options: ingest.Options{Mode: mode.String(), Ratio: 1, RatioSet: true, Urgent: p.isUrgent(), Forward: true, SkipEmpty: true}}
 	p.s.pipeline.Open(&d.load, ingest.Request{
 		DB: p.head.Db, Table: p.table.Name, User: ingest.User{Name: p.head.User}, ClientAddr: p.head.Client,
 		Protocol:   ingest.Protocol{Module: audit.StreamLoad, Via: p.head.Protocol},

@@ -102,7 +102,7 @@ func (b *badRows) keep(ctx context.Context, async bool) error {
 	}
 	err := b.list.Keep(from, cmp.Or(b.r.Token.WithSum(), b.r.BadRowsToken), func(rows *block.Block, t txn.Token) error {
 		token := write.Token{Key: t.Key, Sum: func() uint32 { return t.Sum }}
-		_, err := b.p.Store.GroupCommit(ctx, &write.GroupLoad{Table: b.list.Into(), RequestID: b.r.id, Token: token, Async: async, Block: rows})
+		_, err := b.p.Store.GroupCommit(ctx, &write.GroupLoad{Table: b.list.Into(), RequestID: b.r.id, Token: token, Async: async, Forward: b.r.Forward, Block: rows})
 		return err
 	})
 	if err == nil {

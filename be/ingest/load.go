@@ -178,7 +178,7 @@ func (l *Load) writeGrouped(ctx context.Context, async bool, whySync groupcommit
 	}
 	g := &l.group
 	*g = write.GroupLoad{Table: l.Plan.Table, RequestID: l.id, Token: l.Token, Switched: whySync}
-	g.Urgent = l.Urgent
+	g.Urgent, g.Forward = l.Urgent, l.Forward
 	if complete {
 		if err := l.bad.check(src.rows); err != nil {
 			return err

@@ -132,6 +132,8 @@ type Options struct {
 	BadRowsToken txn.Token
 	// Urgent asks that a sync load's group be sealed early.
 	Urgent bool
+	// Forward lets a small group load join the group on its table's backend. It is for loads that may reach any backend.
+	Forward bool
 	// SkipEmpty lets a group load without good rows succeed at once. Otherwise that load commits an empty transaction.
 	SkipEmpty bool
 	// Job describes the long job that the load is a step of, if there is one.

@@ -92,6 +92,20 @@ func (p *Peers) PingLarge(ctx context.Context, id int64, padding []byte) error {
 	return p.Pool.PingLarge(ctx, to, padding)
 }
 
+// Load gives a load to another backend. NotAdmitted means that the backend has stored nothing of it.
+func (p *Peers) Load(ctx context.Context, id int64, item *bepb.LoadItem) (*bepb.LoadReply, error) {
+	to, err := p.node(id)
+	if err != nil {
+		return nil, doriserr.Wrap(doriserr.NotAdmitted, err, "the load was not sent")
+	}
+	reply := &bepb.LoadReply{}
+	err = p.Pool.Calls(to, peer.LoadService).CallIfReached(ctx, item, reply)
+	if peer.NotSent(err) {
+		return nil, doriserr.Wrap(doriserr.NotAdmitted, err, "the load was not sent to backend %d", id)
+	}
+	return reply, err
+}
+
 // WriteRowsets stores rowsets on a backend, durably.
 func (p *Peers) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
 	if id == p.Self {

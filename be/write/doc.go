@@ -4,6 +4,7 @@
 // a table lease, if they depend on the stored rows (lease.go). Package groupcommit keeps the groups, and be/sink
 // talks to the replicas and the leader. A Service takes the blocks that frontends send (service.go), an Inserter
 // those of INSERT … SELECT (insert.go), and a Copier those of a schema change (copy.go).
+// A small direct write joins the group on its table's backend (forward.go).
 //
 // A default INSERT (off_mode) joins no group. It goes from the Service to Writer.commitItem (item.go). If it is small,
 // it becomes a member (member.go) of its table's next draft (share.go), which be/sink writes, and then begins and

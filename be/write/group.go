@@ -28,6 +28,8 @@ type GroupLoad struct {
 	Async    bool
 	Switched groupcommit.SyncReason
 	Urgent   bool
+	// Forward lets the load join a group on its table's backend, since nobody has routed it by its table.
+	Forward bool
 	// Block holds all rows, at least one. It is nil if Own is set.
 	Block *block.Block
 	// Own yields the rows of a load that has outgrown group_commit_data_bytes. Such a load runs as sync in a group
@@ -107,6 +109,11 @@ func (w *Writer) commitInGroup(ctx context.Context, g *GroupLoad) (groupcommit.A
 	if g.Block != nil {
 		if err := w.checkAndNumber(ctx, g.Table, g.Block); err != nil {
 			return groupcommit.Ack{}, err
+		}
+	}
+	if w.mayForward(g) {
+		if ack, handled, err := w.forward(ctx, g); handled {
+			return ack, err
 		}
 	}
 	ack, taken, err := w.addToGroup(ctx, g.Table, g, beginBy)

@@ -56,7 +56,7 @@ func (in *Inserter) Serve(stream bepb.Backend_InsertServer) (err error) {
 		if conv != nil {
 			rows = conv.Result().Loaded
 		}
-		in.s.finish(item.GetTableId(), start, int64(rows), err)
+		in.s.finish(item, start, int64(rows), err)
 	}(time.Now())
 	first, err := stream.Recv()
 	if err != nil {

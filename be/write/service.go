@@ -16,7 +16,7 @@ import (
 	"dorisgo/rpc/peer"
 )
 
-// Service takes the loads that frontends send. It is safe for concurrent use.
+// Service takes the loads that frontends send, and those that other backends forward. It is safe for concurrent use.
 type Service struct {
 	w *Writer
 	// inflight counts the running loads, and refuses new ones once the node stops.
@@ -35,13 +35,15 @@ func (s *Service) Load(ctx context.Context, item *bepb.LoadItem) (*bepb.LoadRepl
 	}
 	start := time.Now()
 	reply, err := s.load(ctx, item)
-	s.finish(item.TableId, start, item.Rows, err)
+	s.finish(item, start, item.Rows, err)
 	return reply, err
 }
 
 // finish counts a load for Activity, and takes the load out of inflight. Every admitted load must call finish.
-func (s *Service) finish(tableID int64, start time.Time, rows int64, err error) {
-	s.w.Pulse.Add(tableID, start, rows, err == nil)
+func (s *Service) finish(item *bepb.LoadItem, start time.Time, rows int64, err error) {
+	if !item.GetForwarded() { // or else its sender counts it
+		s.w.Pulse.Add(item.GetTableId(), start, rows, err == nil)
+	}
 	s.inflight.Leave()
 }
 
@@ -51,6 +53,10 @@ func (s *Service) HandleBatch(requests []*peer.Request[*bepb.LoadItem]) {
 	var same [][]joinedLoad
 	start := time.Now()
 	for _, r := range requests {
+		if s.w.overflows(r.Message) {
+			r.Answer(nil, errSaturated)
+			continue
+		}
 		if entered := s.inflight.Enter(); !entered {
 			r.Answer(nil, ErrStopping)
 			continue
@@ -68,7 +74,7 @@ func (s *Service) HandleBatch(requests []*peer.Request[*bepb.LoadItem]) {
 			}
 			reply, err := s.load(ctx, r.Message)
 			r.Answer(reply, err)
-			s.finish(r.Message.TableId, start, r.Message.Rows, err)
+			s.finish(r.Message, start, r.Message.Rows, err)
 		}()
 	}
 	for _, joined := range same {
@@ -101,7 +107,7 @@ func (s *Service) acknowledge(joined []joinedLoad, start time.Time) {
 	}
 	peer.AnswerAll(requests, func(i int) (proto.Message, error) {
 		ack, err := joined[i].Wait(requests[i].Connection())
-		s.finish(requests[i].Message.TableId, start, requests[i].Message.Rows, err)
+		s.finish(requests[i].Message, start, requests[i].Message.Rows, err)
 		return groupReply(&ack), err
 	})
 }
@@ -155,6 +161,7 @@ func groupLoadOf(t *meta.Table, item *bepb.LoadItem) *groupcommit.Load {
 	return &groupcommit.Load{
 		Table: t, Async: meta.CommitMode(item.Mode) == meta.AsyncMode, RequestID: [16]byte(item.RequestId),
 		Encoded: item.Block, Rows: int(item.Rows), Bytes: item.Bytes, Token: txn.TokenOf(item.Token), BeginBy: item.BeginBy,
+		Urgent: item.Urgent,
 	}
 }
 

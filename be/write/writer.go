@@ -25,6 +25,8 @@ type Options struct {
 	Tables    *Resolver
 	Groups    *groupcommit.Manager
 	Sink      *sink.Sink
+	// Forwarder is nil if every load joins a group here.
+	Forwarder Forwarder
 	// Suspicion is what the leader thinks of a backend.
 	Suspicion func(backendID int64) fepb.Suspicion
 	// HasKeys asks a replica which of some keys it has.

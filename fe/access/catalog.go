@@ -157,7 +157,7 @@ func (c *Catalog) Snapshot() *Snapshot {
 			set.roles[r.Name] = r
 		}
 		for _, b := range st.Backends() {
-			set.Routes = append(set.Routes, router.Backend{ID: b.ID, BootEpoch: b.BootEpoch, Alive: b.Alive, Decommissioned: b.Decommissioned, Zone: b.Site.Zone})
+			set.Routes = append(set.Routes, router.BackendOf(b))
 			set.Backends[b.ID] = b
 		}
 	})

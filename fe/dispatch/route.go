@@ -61,7 +61,7 @@ func (d *Dispatcher) routeAround(to aim, tried map[int64]bool) (_ *meta.Backend,
 	}
 	var id int64
 	if t := to.table; t != nil {
-		id, err = d.Router.Group(router.Table{ID: t.ID, OneBE: t.Keys != meta.DuplicateKeys, Zone: to.zone}, list)
+		id, err = d.Router.Group(router.TableOf(t, to.zone), list)
 	} else {
 		id, err = d.Router.Any(to.zone, list)
 	}

@@ -51,6 +51,17 @@ func (s *Server) hint() {
 	s.hints.changed = make(chan struct{})
 }
 
+// addHints tells a BE what it needs to pace its groups, and to route the loads that it forwards.
+func (s *Server) addHints(reply *fepb.HeartbeatReply) {
+	now, _ := s.hints.get()
+	reply.ActiveTables = int32(s.active.count(time.Now()))
+	reply.Stopping = now.Stopping
+	reply.Full = now.Full
+	reply.Spread = now.Spread
+	reply.Busy = s.cfg.Router.Near(s.cfg.Zone).Busy
+	reply.LeaderZone = s.cfg.Zone
+}
+
 // hasRestarted reports whether a BE has registered again since a boot epoch, perhaps with another leader.
 func (s *Server) hasRestarted(backendID int64, bootEpoch uint64) bool {
 	var be *meta.Backend

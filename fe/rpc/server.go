@@ -75,6 +75,8 @@ type Config struct {
 	Log Log
 	// DeadAfter is the silence after which a backend counts as dead.
 	DeadAfter time.Duration
+	// Zone is this FE's.
+	Zone string
 }
 
 // Server implements fepb.FrontendServer.
@@ -358,7 +360,7 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 	}
 	reply := &fepb.HeartbeatReply{Visible: map[int64]int64{}, Term: s.node.Term(), FeatureLevel: level, RoomReturns: s.roomReturns.Load()}
 	reply.DeadAfterMs, reply.Suspects = s.cfg.DeadAfter.Milliseconds(), s.cfg.Router.Pinged()
-	reply.ActiveTables = int32(s.active.count(time.Now()))
+	s.addHints(reply)
 	// The index is read only now, so that it has each change that was made while the backend counted as dead.
 	s.node.View(func(st *meta.State) { reply.CatalogIndex, reply.ClockFsm = st.CatalogIndex(), st.Clock() })
 	// An earlier leader may have had newer reports. The backend repeats them all for a new term.

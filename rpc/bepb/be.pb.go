@@ -109,7 +109,11 @@ type LoadItem struct {
 	// Without group commit: the rows replace those of the partitions that are named or get some.
 	Overwrite *Overwrite `protobuf:"bytes,102,opt,name=overwrite,proto3" json:"overwrite,omitempty"`
 	// Without group commit: the load may share its commit with others. From feature level 5 on.
-	Shares        bool `protobuf:"varint,14,opt,name=shares,proto3" json:"shares,omitempty"`
+	Shares bool `protobuf:"varint,14,opt,name=shares,proto3" json:"shares,omitempty"`
+	// A backend has decoded the rows of a direct write, counts the load itself, and has other backends to turn to.
+	Forwarded bool `protobuf:"varint,15,opt,name=forwarded,proto3" json:"forwarded,omitempty"`
+	// The group of a sync load is sealed early. From feature level 7 on.
+	Urgent        bool `protobuf:"varint,16,opt,name=urgent,proto3" json:"urgent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -280,6 +284,20 @@ func (x *LoadItem) GetOverwrite() *Overwrite {
 func (x *LoadItem) GetShares() bool {
 	if x != nil {
 		return x.Shares
+	}
+	return false
+}
+
+func (x *LoadItem) GetForwarded() bool {
+	if x != nil {
+		return x.Forwarded
+	}
+	return false
+}
+
+func (x *LoadItem) GetUrgent() bool {
+	if x != nil {
+		return x.Urgent
 	}
 	return false
 }
@@ -965,7 +983,9 @@ type DirectWriteRequest struct {
 	Head *DirectHead `protobuf:"bytes,1,opt,name=head,proto3" json:"head,omitempty"`
 	Data []byte      `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
 	// end marks a complete body. Without it nothing is stored.
-	End           bool `protobuf:"varint,3,opt,name=end,proto3" json:"end,omitempty"`
+	End bool `protobuf:"varint,3,opt,name=end,proto3" json:"end,omitempty"`
+	// The time that is left for a request in one message, which has no deadline of its own as a stream has.
+	TimeoutMs     int64 `protobuf:"varint,4,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1019,6 +1039,13 @@ func (x *DirectWriteRequest) GetEnd() bool {
 		return x.End
 	}
 	return false
+}
+
+func (x *DirectWriteRequest) GetTimeoutMs() int64 {
+	if x != nil {
+		return x.TimeoutMs
+	}
+	return 0
 }
 
 // DirectHead is what a direct write says outside its body.
@@ -8011,7 +8038,7 @@ var File_bepb_be_proto protoreflect.FileDescriptor
 
 const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
-	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\x1a\x0fbepb/cold.proto\x1a\x10bepb/files.proto\x1a\x12bepb/routine.proto\"\xe4\x04\n" +
+	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\x1a\x0fbepb/cold.proto\x1a\x10bepb/files.proto\x1a\x12bepb/routine.proto\"\x9a\x05\n" +
 	"\bLoadItem\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x19\n" +
@@ -8038,7 +8065,9 @@ const file_bepb_be_proto_rawDesc = "" +
 	"partitions\x12\x1c\n" +
 	"\ttemporary\x18e \x01(\bR\ttemporary\x125\n" +
 	"\toverwrite\x18f \x01(\v2\x17.dorisgo.bepb.OverwriteR\toverwrite\x12\x16\n" +
-	"\x06shares\x18\x0e \x01(\bR\x06shares\"H\n" +
+	"\x06shares\x18\x0e \x01(\bR\x06shares\x12\x1c\n" +
+	"\tforwarded\x18\x0f \x01(\bR\tforwarded\x12\x16\n" +
+	"\x06urgent\x18\x10 \x01(\bR\x06urgent\"H\n" +
 	"\tOverwrite\x12\x14\n" +
 	"\x05whole\x18\x01 \x01(\bR\x05whole\x12%\n" +
 	"\x0enew_partitions\x18\x02 \x01(\bR\rnewPartitions\"\\\n" +
@@ -8090,11 +8119,13 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
 	"short_year\x18! \x01(\tR\tshortYear\x12'\n" +
 	"\x0fskipped_deletes\x18\" \x01(\x03R\x0eskippedDeletes\x12\x18\n" +
-	"\arounded\x18# \x03(\tR\arounded\"h\n" +
+	"\arounded\x18# \x03(\tR\arounded\"\x87\x01\n" +
 	"\x12DirectWriteRequest\x12,\n" +
 	"\x04head\x18\x01 \x01(\v2\x18.dorisgo.bepb.DirectHeadR\x04head\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x10\n" +
-	"\x03end\x18\x03 \x01(\bR\x03end\"\xdd\x01\n" +
+	"\x03end\x18\x03 \x01(\bR\x03end\x12\x1d\n" +
+	"\n" +
+	"timeout_ms\x18\x04 \x01(\x03R\ttimeoutMs\"\xdd\x01\n" +
 	"\n" +
 	"DirectHead\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x12\x0e\n" +

@@ -2990,7 +2990,14 @@ type HeartbeatReply struct {
 	// As in Hints.
 	Suspects map[int64]Suspicion `protobuf:"bytes,43,rep,name=suspects,proto3" json:"suspects,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value,enum=dorisgo.fepb.Suspicion"`
 	// The number of tables that share the cluster's budget of commits. Releases up to 0.7.0 send 0.
-	ActiveTables  int32 `protobuf:"varint,50,opt,name=active_tables,json=activeTables,proto3" json:"active_tables,omitempty"`
+	ActiveTables int32 `protobuf:"varint,50,opt,name=active_tables,json=activeTables,proto3" json:"active_tables,omitempty"`
+	// These let a backend route direct writes as the frontends route INSERTs. The first three are as in Hints.
+	// Releases up to 0.7.0 send none.
+	Stopping      []int64         `protobuf:"varint,51,rep,packed,name=stopping,proto3" json:"stopping,omitempty"`
+	Full          []int64         `protobuf:"varint,52,rep,packed,name=full,proto3" json:"full,omitempty"`
+	Spread        map[int64]int32 `protobuf:"bytes,53,rep,name=spread,proto3" json:"spread,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Busy          []int64         `protobuf:"varint,54,rep,packed,name=busy,proto3" json:"busy,omitempty"`
+	LeaderZone    string          `protobuf:"bytes,55,opt,name=leader_zone,json=leaderZone,proto3" json:"leader_zone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3114,6 +3121,41 @@ func (x *HeartbeatReply) GetActiveTables() int32 {
 		return x.ActiveTables
 	}
 	return 0
+}
+
+func (x *HeartbeatReply) GetStopping() []int64 {
+	if x != nil {
+		return x.Stopping
+	}
+	return nil
+}
+
+func (x *HeartbeatReply) GetFull() []int64 {
+	if x != nil {
+		return x.Full
+	}
+	return nil
+}
+
+func (x *HeartbeatReply) GetSpread() map[int64]int32 {
+	if x != nil {
+		return x.Spread
+	}
+	return nil
+}
+
+func (x *HeartbeatReply) GetBusy() []int64 {
+	if x != nil {
+		return x.Busy
+	}
+	return nil
+}
+
+func (x *HeartbeatReply) GetLeaderZone() string {
+	if x != nil {
+		return x.LeaderZone
+	}
+	return ""
 }
 
 type BeginRequest struct {
@@ -7690,7 +7732,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x04warm\x18\x17 \x01(\bR\x04warm\x12\x1b\n" +
 	"\tcold_debt\x18\x19 \x01(\x05R\bcoldDebt\x12\x1d\n" +
 	"\n" +
-	"dead_bytes\x18\x18 \x01(\x03R\tdeadBytes\"\x93\x05\n" +
+	"dead_bytes\x18\x18 \x01(\x03R\tdeadBytes\"\xf5\x06\n" +
 	"\x0eHeartbeatReply\x12#\n" +
 	"\rcatalog_index\x18\x01 \x01(\x04R\fcatalogIndex\x12C\n" +
 	"\avisible\x18\x02 \x03(\v2).dorisgo.fepb.HeartbeatReply.VisibleEntryR\avisible\x12\x1c\n" +
@@ -7704,13 +7746,22 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\tclock_fsm\x18) \x01(\x03R\bclockFsm\x12\"\n" +
 	"\rdead_after_ms\x18* \x01(\x03R\vdeadAfterMs\x12F\n" +
 	"\bsuspects\x18+ \x03(\v2*.dorisgo.fepb.HeartbeatReply.SuspectsEntryR\bsuspects\x12#\n" +
-	"\ractive_tables\x182 \x01(\x05R\factiveTables\x1a:\n" +
+	"\ractive_tables\x182 \x01(\x05R\factiveTables\x12\x1a\n" +
+	"\bstopping\x183 \x03(\x03R\bstopping\x12\x12\n" +
+	"\x04full\x184 \x03(\x03R\x04full\x12@\n" +
+	"\x06spread\x185 \x03(\v2(.dorisgo.fepb.HeartbeatReply.SpreadEntryR\x06spread\x12\x12\n" +
+	"\x04busy\x186 \x03(\x03R\x04busy\x12\x1f\n" +
+	"\vleader_zone\x187 \x01(\tR\n" +
+	"leaderZone\x1a:\n" +
 	"\fVisibleEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aT\n" +
 	"\rSuspectsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12-\n" +
-	"\x05value\x18\x02 \x01(\x0e2\x17.dorisgo.fepb.SuspicionR\x05value:\x028\x01\"\x91\x04\n" +
+	"\x05value\x18\x02 \x01(\x0e2\x17.dorisgo.fepb.SuspicionR\x05value:\x028\x01\x1a9\n" +
+	"\vSpreadEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\x91\x04\n" +
 	"\fBeginRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x13\n" +
@@ -8139,7 +8190,7 @@ func file_fepb_fe_proto_rawDescGZIP() []byte {
 }
 
 var file_fepb_fe_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 108)
+var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 109)
 var file_fepb_fe_proto_goTypes = []any{
 	(WalCopy)(0),                  // 0: dorisgo.fepb.WalCopy
 	(TableFate)(0),                // 1: dorisgo.fepb.TableFate
@@ -8247,12 +8298,13 @@ var file_fepb_fe_proto_goTypes = []any{
 	nil,                           // 103: dorisgo.fepb.HeartbeatRequest.DurableEntry
 	nil,                           // 104: dorisgo.fepb.HeartbeatReply.VisibleEntry
 	nil,                           // 105: dorisgo.fepb.HeartbeatReply.SuspectsEntry
-	nil,                           // 106: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	nil,                           // 107: dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
-	nil,                           // 108: dorisgo.fepb.CatalogEvent.GlobalsEntry
-	nil,                           // 109: dorisgo.fepb.Hints.SpreadEntry
-	nil,                           // 110: dorisgo.fepb.Hints.FlightEntry
-	nil,                           // 111: dorisgo.fepb.Hints.SuspectsEntry
+	nil,                           // 106: dorisgo.fepb.HeartbeatReply.SpreadEntry
+	nil,                           // 107: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	nil,                           // 108: dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	nil,                           // 109: dorisgo.fepb.CatalogEvent.GlobalsEntry
+	nil,                           // 110: dorisgo.fepb.Hints.SpreadEntry
+	nil,                           // 111: dorisgo.fepb.Hints.FlightEntry
+	nil,                           // 112: dorisgo.fepb.Hints.SuspectsEntry
 }
 var file_fepb_fe_proto_depIdxs = []int32{
 	9,   // 0: dorisgo.fepb.EnsureTableRequest.columns:type_name -> dorisgo.fepb.WantedColumn
@@ -8284,111 +8336,112 @@ var file_fepb_fe_proto_depIdxs = []int32{
 	104, // 26: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
 	32,  // 27: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
 	105, // 28: dorisgo.fepb.HeartbeatReply.suspects:type_name -> dorisgo.fepb.HeartbeatReply.SuspectsEntry
-	19,  // 29: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
-	36,  // 30: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
-	106, // 31: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	41,  // 32: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
-	19,  // 33: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
-	43,  // 34: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	37,  // 35: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
-	42,  // 36: dorisgo.fepb.CommitRequest.copied:type_name -> dorisgo.fepb.Copied
-	35,  // 37: dorisgo.fepb.CommitRequest.name:type_name -> dorisgo.fepb.BeginRequest
-	45,  // 38: dorisgo.fepb.CommitRequest.draft:type_name -> dorisgo.fepb.Draft
-	47,  // 39: dorisgo.fepb.CommitReply.taken:type_name -> dorisgo.fepb.TokenHolder
-	38,  // 40: dorisgo.fepb.CommitReply.next:type_name -> dorisgo.fepb.BeginReply
-	22,  // 41: dorisgo.fepb.CommitReply.log_mark:type_name -> dorisgo.fepb.LogMark
-	47,  // 42: dorisgo.fepb.CheckTokenReply.stored:type_name -> dorisgo.fepb.TokenHolder
-	19,  // 43: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
-	0,   // 44: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
-	1,   // 45: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
-	107, // 46: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
-	43,  // 47: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	65,  // 48: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
-	108, // 49: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
-	22,  // 50: dorisgo.fepb.CatalogEvent.log_mark:type_name -> dorisgo.fepb.LogMark
-	33,  // 51: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	109, // 52: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
-	110, // 53: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
-	111, // 54: dorisgo.fepb.Hints.suspects:type_name -> dorisgo.fepb.Hints.SuspectsEntry
-	87,  // 55: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
-	90,  // 56: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
-	93,  // 57: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
-	97,  // 58: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
-	97,  // 59: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
-	2,   // 60: dorisgo.fepb.HeartbeatReply.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
-	25,  // 61: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
-	2,   // 62: dorisgo.fepb.Hints.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
-	24,  // 63: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
-	35,  // 64: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
-	44,  // 65: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
-	56,  // 66: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
-	58,  // 67: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
-	60,  // 68: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
-	62,  // 69: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
-	64,  // 70: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
-	77,  // 71: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
-	79,  // 72: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
-	81,  // 73: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
-	67,  // 74: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
-	73,  // 75: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
-	69,  // 76: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
-	39,  // 77: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
-	71,  // 78: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
-	6,   // 79: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
-	8,   // 80: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
-	4,   // 81: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
-	48,  // 82: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
-	54,  // 83: dorisgo.fepb.Frontend.ReportLogin:input_type -> dorisgo.fepb.ReportLoginRequest
-	52,  // 84: dorisgo.fepb.Frontend.MayStop:input_type -> dorisgo.fepb.MayStopRequest
-	50,  // 85: dorisgo.fepb.Frontend.Replaceable:input_type -> dorisgo.fepb.ReplaceableRequest
-	75,  // 86: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
-	83,  // 87: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
-	85,  // 88: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
-	88,  // 89: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
-	94,  // 90: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
-	91,  // 91: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
-	96,  // 92: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
-	11,  // 93: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
-	15,  // 94: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
-	17,  // 95: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
-	34,  // 96: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
-	38,  // 97: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
-	46,  // 98: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
-	57,  // 99: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
-	59,  // 100: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
-	61,  // 101: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
-	63,  // 102: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
-	66,  // 103: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
-	78,  // 104: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
-	80,  // 105: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
-	82,  // 106: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
-	68,  // 107: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
-	74,  // 108: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
-	70,  // 109: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
-	40,  // 110: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
-	72,  // 111: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
-	7,   // 112: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
-	10,  // 113: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
-	5,   // 114: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
-	49,  // 115: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
-	55,  // 116: dorisgo.fepb.Frontend.ReportLogin:output_type -> dorisgo.fepb.ReportLoginReply
-	53,  // 117: dorisgo.fepb.Frontend.MayStop:output_type -> dorisgo.fepb.MayStopReply
-	51,  // 118: dorisgo.fepb.Frontend.Replaceable:output_type -> dorisgo.fepb.ReplaceableReply
-	76,  // 119: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
-	84,  // 120: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
-	86,  // 121: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
-	89,  // 122: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
-	95,  // 123: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
-	92,  // 124: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
-	98,  // 125: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
-	12,  // 126: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
-	16,  // 127: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
-	18,  // 128: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
-	96,  // [96:129] is the sub-list for method output_type
-	63,  // [63:96] is the sub-list for method input_type
-	63,  // [63:63] is the sub-list for extension type_name
-	63,  // [63:63] is the sub-list for extension extendee
-	0,   // [0:63] is the sub-list for field type_name
+	106, // 29: dorisgo.fepb.HeartbeatReply.spread:type_name -> dorisgo.fepb.HeartbeatReply.SpreadEntry
+	19,  // 30: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
+	36,  // 31: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
+	107, // 32: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	41,  // 33: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
+	19,  // 34: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
+	43,  // 35: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	37,  // 36: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
+	42,  // 37: dorisgo.fepb.CommitRequest.copied:type_name -> dorisgo.fepb.Copied
+	35,  // 38: dorisgo.fepb.CommitRequest.name:type_name -> dorisgo.fepb.BeginRequest
+	45,  // 39: dorisgo.fepb.CommitRequest.draft:type_name -> dorisgo.fepb.Draft
+	47,  // 40: dorisgo.fepb.CommitReply.taken:type_name -> dorisgo.fepb.TokenHolder
+	38,  // 41: dorisgo.fepb.CommitReply.next:type_name -> dorisgo.fepb.BeginReply
+	22,  // 42: dorisgo.fepb.CommitReply.log_mark:type_name -> dorisgo.fepb.LogMark
+	47,  // 43: dorisgo.fepb.CheckTokenReply.stored:type_name -> dorisgo.fepb.TokenHolder
+	19,  // 44: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
+	0,   // 45: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
+	1,   // 46: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
+	108, // 47: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	43,  // 48: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	65,  // 49: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
+	109, // 50: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
+	22,  // 51: dorisgo.fepb.CatalogEvent.log_mark:type_name -> dorisgo.fepb.LogMark
+	33,  // 52: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	110, // 53: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
+	111, // 54: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
+	112, // 55: dorisgo.fepb.Hints.suspects:type_name -> dorisgo.fepb.Hints.SuspectsEntry
+	87,  // 56: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
+	90,  // 57: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
+	93,  // 58: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
+	97,  // 59: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
+	97,  // 60: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
+	2,   // 61: dorisgo.fepb.HeartbeatReply.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
+	25,  // 62: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
+	2,   // 63: dorisgo.fepb.Hints.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
+	24,  // 64: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
+	35,  // 65: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
+	44,  // 66: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
+	56,  // 67: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
+	58,  // 68: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
+	60,  // 69: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
+	62,  // 70: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
+	64,  // 71: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
+	77,  // 72: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
+	79,  // 73: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
+	81,  // 74: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
+	67,  // 75: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
+	73,  // 76: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
+	69,  // 77: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
+	39,  // 78: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
+	71,  // 79: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
+	6,   // 80: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
+	8,   // 81: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
+	4,   // 82: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
+	48,  // 83: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
+	54,  // 84: dorisgo.fepb.Frontend.ReportLogin:input_type -> dorisgo.fepb.ReportLoginRequest
+	52,  // 85: dorisgo.fepb.Frontend.MayStop:input_type -> dorisgo.fepb.MayStopRequest
+	50,  // 86: dorisgo.fepb.Frontend.Replaceable:input_type -> dorisgo.fepb.ReplaceableRequest
+	75,  // 87: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
+	83,  // 88: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
+	85,  // 89: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
+	88,  // 90: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
+	94,  // 91: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
+	91,  // 92: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
+	96,  // 93: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
+	11,  // 94: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
+	15,  // 95: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
+	17,  // 96: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
+	34,  // 97: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
+	38,  // 98: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
+	46,  // 99: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
+	57,  // 100: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
+	59,  // 101: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
+	61,  // 102: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
+	63,  // 103: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
+	66,  // 104: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
+	78,  // 105: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
+	80,  // 106: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
+	82,  // 107: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
+	68,  // 108: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
+	74,  // 109: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
+	70,  // 110: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
+	40,  // 111: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
+	72,  // 112: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
+	7,   // 113: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
+	10,  // 114: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
+	5,   // 115: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
+	49,  // 116: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
+	55,  // 117: dorisgo.fepb.Frontend.ReportLogin:output_type -> dorisgo.fepb.ReportLoginReply
+	53,  // 118: dorisgo.fepb.Frontend.MayStop:output_type -> dorisgo.fepb.MayStopReply
+	51,  // 119: dorisgo.fepb.Frontend.Replaceable:output_type -> dorisgo.fepb.ReplaceableReply
+	76,  // 120: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
+	84,  // 121: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
+	86,  // 122: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
+	89,  // 123: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
+	95,  // 124: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
+	92,  // 125: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
+	98,  // 126: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
+	12,  // 127: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
+	16,  // 128: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
+	18,  // 129: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
+	97,  // [97:130] is the sub-list for method output_type
+	64,  // [64:97] is the sub-list for method input_type
+	64,  // [64:64] is the sub-list for extension type_name
+	64,  // [64:64] is the sub-list for extension extendee
+	0,   // [0:64] is the sub-list for field type_name
 }
 
 func init() { file_fepb_fe_proto_init() }
@@ -8403,7 +8456,7 @@ func file_fepb_fe_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fepb_fe_proto_rawDesc), len(file_fepb_fe_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   108,
+			NumMessages:   109,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

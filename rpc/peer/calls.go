@@ -114,6 +114,24 @@ func (c *Calls) Open(ctx context.Context) error {
 	return nil
 }
 
+// reachTime is how long CallIfReached waits for a connection.
+const reachTime = time.Second
+
+// CallIfReached is Call for a request that another peer could take, and that should not wait long for a connection.
+func (c *Calls) CallIfReached(ctx context.Context, request, reply proto.Message) error {
+	c.mu.Lock()
+	connected := c.conn != nil
+	c.mu.Unlock()
+	if !connected {
+		reach, cancel := context.WithTimeout(ctx, reachTime)
+		defer cancel()
+		if err := c.Open(reach); err != nil {
+			return err
+		}
+	}
+	return c.Call(ctx, request, reply)
+}
+
 // NotSent reports whether err is that of a call whose request surely never left:
 // it may be made elsewhere.
 func NotSent(err error) bool {

@@ -16,8 +16,10 @@ const (
 	// PublishService takes publish orders: a bepb.PublishRequest in each call, a
 	// bepb.PublishReply in answer.
 	PublishService = "publish"
-	// LoadService takes the loads of INSERT statements: bepb.LoadItem, LoadReply.
+	// LoadService takes the loads of INSERT statements, and those that BEs forward: bepb.LoadItem, LoadReply.
 	LoadService = "load"
+	// DirectService takes small direct writes: bepb.DirectWriteRequest, DirectReply.
+	DirectService = "direct"
 	// LookupService takes reads by key: bepb.LookupRequest, LookupReply.
 	LookupService = "lookup"
 )
