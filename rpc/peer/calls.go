@@ -24,6 +24,9 @@ const (
 
 	callDone   = 0
 	callFailed = 1
+	// restUnread is the last message of a server that stops in order: it has read none of the calls that have no answer.
+	// Its id is 0, which no call has, so releases up to 0.7.0 ignore it.
+	restUnread = 2
 
 	headBytes = 1 + 8
 )
@@ -132,7 +135,7 @@ func (c *Calls) CallIfReached(ctx context.Context, request, reply proto.Message)
 	return c.Call(ctx, request, reply)
 }
 
-// NotSent reports whether err is that of a call whose request surely never left:
+// NotSent reports whether err is that of a call whose request surely reached no handler:
 // it may be made elsewhere.
 func NotSent(err error) bool {
 	_, ok := errors.AsType[*notSentError](err)
@@ -140,6 +143,8 @@ func NotSent(err error) bool {
 }
 
 var errNeverLeft = &notSentError{doriserr.New(doriserr.NoBackend, "the connection to the backend broke before the call left")}
+
+var errUnread = &notSentError{doriserr.New(doriserr.NoBackend, "the node has stopped before it read the call")}
 
 // giveUp tells the peer that nobody waits for a call, unless its answer is here.
 // It does not wait until that has left.
@@ -246,6 +251,10 @@ func (c *Calls) readAnswers(m *Messages) {
 			err = doriserr.New(doriserr.Corrupt, "an answer of %d bytes", len(b))
 			break
 		}
+		if b[0] == restUnread {
+			err = errUnread
+			break
+		}
 		c.answer(binary.LittleEndian.Uint64(b[1:]), b[0] == callFailed, b[headBytes:])
 	}
 	m.Close()
@@ -264,8 +273,11 @@ func (c *Calls) readAnswers(m *Messages) {
 			delete(c.waiting, id)
 		}
 	})
+	if !NotSent(err) {
+		err = doriserr.New(doriserr.Unknown, "the outcome of the request is unknown: the connection to the backend broke before its answer came: %v", err)
+	}
 	for _, w := range c.waiting {
-		w.done <- doriserr.New(doriserr.Unknown, "the outcome of the request is unknown: the connection to the backend broke before its answer came: %v", err)
+		w.done <- err
 	}
 	clear(c.waiting)
 }

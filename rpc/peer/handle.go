@@ -172,6 +172,8 @@ func receive[M any, R interface {
 		m.Close() // ends the contexts, and answers that nobody reads
 	}
 	from.open.Wait()
+	// If the connection is closed, the caller takes its open calls for unknown.
+	_ = m.Send(m.ctx, func(b []byte) ([]byte, error) { return binary.LittleEndian.AppendUint64(append(b, restUnread), 0), nil })
 }
 
 // caller is the other end of a connection, and what it waits for.

@@ -14,6 +14,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/peer"
+	"dorisgo/test/effort"
 )
 
 // automatic are the settings of the tables that direct writes create.
@@ -117,6 +118,9 @@ func TestCommitsDoNotGrowWithBackends(t *testing.T) {
 	)
 	for _, backends := range []int{3, 30} {
 		t.Run(fmt.Sprint(backends), func(t *testing.T) {
+			if backends > 3 {
+				effort.Needs(t, effort.Broad)
+			}
 			simulate(t, automatic, func(c *cluster) {
 				for len(c.be) < backends {
 					c.addBackend()
@@ -199,7 +203,12 @@ func TestForwardedLoadsSurviveTheirBackend(t *testing.T) {
 		inDoubt int
 	}{
 		{"killed before", func(_ *cluster, owner, _ *node) { owner.kill() }, 0},
-		{"stopped", func(_ *cluster, owner, _ *node) { go owner.stop() }, 0},
+		{"stopped while the load is on its way", func(c *cluster, owner, sender *node) {
+			c.before(1, forwarding(sender), func(o *op) {
+				o.delay = 50 * time.Millisecond
+				go owner.stop()
+			})
+		}, 0},
 		{"decommissioned", func(c *cluster, owner, _ *node) {
 			c.addBackend()
 			c.until(time.Minute, "all nodes are up", c.up)
