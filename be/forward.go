@@ -62,7 +62,7 @@ func (f *forwarder) follow(ctx context.Context, c *catalog.Catalog) {
 }
 
 func (f *forwarder) noteReply(r *fepb.HeartbeatReply) {
-	f.router.Hint(&fepb.Hints{Stopping: r.Stopping, Full: r.Full, Spread: r.Spread, Suspects: r.Suspects})
+	f.router.Hint(&fepb.Hints{Stopping: r.Stopping, Full: r.Full, Spread: r.Spread, Moved: r.Moved, Suspects: r.Suspects})
 	f.router.SetBusy(r.Busy)
 	f.leaderZone.Store(&r.LeaderZone)
 }

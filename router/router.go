@@ -75,6 +75,9 @@ func (r *Router) Group(t Table, backends []Backend) (int64, error) {
 		return c.rank(t.ID)[rand.IntN(width)], nil
 	}
 	c.prefer(r.Near(t.Zone))
+	if id, moved := c.hints.GetMoved()[t.ID]; moved && slices.ContainsFunc(backends, func(b Backend) bool { return b.ID == id && c.takes(b) }) {
+		return id, nil
+	}
 	return c.best(t.ID), nil
 }
 

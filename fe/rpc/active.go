@@ -2,39 +2,81 @@ package rpc
 
 import (
 	"maps"
+	"slices"
 	"sync"
 	"time"
+
+	"dorisgo/meta"
+	"dorisgo/router"
 )
 
-// activeFor is how long a table counts as active after a commit. It exceeds the longest pause of the interval auto.
-const activeFor = 3 * time.Second
+const (
+	// activeFor is how long a table counts as active after a commit. It exceeds the longest pause of the interval auto.
+	activeFor = 3 * time.Second
+	// placedFor is how long a table keeps its place after a commit, so that a pause in its writes moves no other table.
+	placedFor = time.Minute
+	// sumUpEvery bounds the work, since every backend asks with each heartbeat.
+	sumUpEvery = 250 * time.Millisecond
+)
 
-// activeTables counts the tables that share the cluster's budget of commits (docs/internals/protocol/groups.md#the-budget-of-commits).
-// A table counts once for each backend that commits groups of it. It is safe for concurrent use, and its zero value is ready.
+// activeTables follows the commits of async groups with the interval auto. Their tables share the cluster's budget of
+// commits, and are spread evenly over the backends (docs/internals/protocol/groups.md#the-budget-of-commits).
+// It is safe for concurrent use, and its zero value is ready.
 type activeTables struct {
-	mu        sync.Mutex
+	mu sync.Mutex
+	// committed has the time of the last commit. movable has that of each table that may change its backend.
 	committed map[tableOnBackend]time.Time
-	swept     time.Time
+	movable   map[int64]time.Time
+
+	summed time.Time
+	last   activity
 }
 
 type tableOnBackend struct{ table, backend int64 }
 
-// add notes the commit of an async group of a table with the interval auto.
-func (a *activeTables) add(table, backend int64, now time.Time) {
+// activity is what the leader tells other nodes about the active tables. Nobody changes it.
+type activity struct {
+	// tables counts a table once for each backend that commits groups of it.
+	tables int
+	// moved is the result of router.Even.
+	moved map[int64]int64
+}
+
+// add notes the commit of a group.
+func (a *activeTables) add(t *meta.Table, backend int64, now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.committed == nil {
-		a.committed = map[tableOnBackend]time.Time{}
+		a.committed, a.movable = map[tableOnBackend]time.Time{}, map[int64]time.Time{}
 	}
-	a.committed[tableOnBackend{table, backend}] = now
+	a.committed[tableOnBackend{t.ID, backend}] = now
+	if t.Keys == meta.DuplicateKeys { // a move would make the async loads of other tables wait
+		a.movable[t.ID] = now
+	}
 }
 
-func (a *activeTables) count(now time.Time) int {
+func (a *activeTables) sumUp(now time.Time, backends func() []router.Backend) activity {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if now.Sub(a.swept) >= activeFor/10 { // every backend asks with each heartbeat
-		maps.DeleteFunc(a.committed, func(_ tableOnBackend, at time.Time) bool { return now.Sub(at) >= activeFor })
-		a.swept = now
+	if now.Sub(a.summed) < sumUpEvery {
+		return a.last
 	}
-	return len(a.committed)
+	maps.DeleteFunc(a.committed, func(_ tableOnBackend, at time.Time) bool { return now.Sub(at) >= activeFor })
+	maps.DeleteFunc(a.movable, func(_ int64, at time.Time) bool { return now.Sub(at) >= placedFor })
+	a.summed, a.last = now, activity{tables: len(a.committed)}
+	if len(a.movable) > 1 {
+		a.last.moved = router.Even(slices.Collect(maps.Keys(a.movable)), backends())
+	}
+	return a.last
+}
+
+func (s *Server) activity() activity {
+	return s.active.sumUp(time.Now(), func() (backends []router.Backend) {
+		s.node.View(func(st *meta.State) {
+			for _, b := range st.Backends() {
+				backends = append(backends, router.BackendOf(b))
+			}
+		})
+		return backends
+	})
 }

@@ -28,6 +28,7 @@ func (h *hints) get() (now *fepb.Hints, changed <-chan struct{}) {
 // hint sums up what BEs reported. When it returns, this FE routes by it.
 func (s *Server) hint() {
 	next := &fepb.Hints{Spread: s.pressure.Spread(time.Now()), Flight: map[int64]*fepb.FlightPort{}, Suspects: s.cfg.Router.Pinged()}
+	next.Moved = s.activity().moved
 	s.hints.mu.Lock()
 	defer s.hints.mu.Unlock()
 	for id, b := range s.cfg.Reports.LastBeats() {
@@ -54,10 +55,11 @@ func (s *Server) hint() {
 // addHints tells a BE what it needs to pace its groups, and to route the loads that it forwards.
 func (s *Server) addHints(reply *fepb.HeartbeatReply) {
 	now, _ := s.hints.get()
-	reply.ActiveTables = int32(s.active.count(time.Now()))
+	reply.ActiveTables = int32(s.activity().tables)
 	reply.Stopping = now.Stopping
 	reply.Full = now.Full
 	reply.Spread = now.Spread
+	reply.Moved = now.Moved
 	reply.Busy = s.cfg.Router.Near(s.cfg.Zone).Busy
 	reply.LeaderZone = s.cfg.Zone
 }
@@ -82,7 +84,7 @@ func (s *Server) notePressure(t *txn.Txn, bytes int64) {
 	now := time.Now()
 	s.pressure.Add(table.ID, bytes, int32(table.GroupInterval().Milliseconds()), table.Props.GroupCommitDataBytes, now)
 	if table.AutoInterval() && t.Group != nil && t.Group.Async {
-		s.active.add(table.ID, t.Origin(), now)
+		s.active.add(table, t.Origin(), now)
 	}
 }
 

@@ -2991,13 +2991,14 @@ type HeartbeatReply struct {
 	Suspects map[int64]Suspicion `protobuf:"bytes,43,rep,name=suspects,proto3" json:"suspects,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value,enum=dorisgo.fepb.Suspicion"`
 	// The number of tables that share the cluster's budget of commits. Releases up to 0.7.0 send 0.
 	ActiveTables int32 `protobuf:"varint,50,opt,name=active_tables,json=activeTables,proto3" json:"active_tables,omitempty"`
-	// These let a backend route direct writes as the frontends route INSERTs. The first three are as in Hints.
+	// These let a backend route direct writes as the frontends route INSERTs. The first four are as in Hints.
 	// Releases up to 0.7.0 send none.
 	Stopping      []int64         `protobuf:"varint,51,rep,packed,name=stopping,proto3" json:"stopping,omitempty"`
 	Full          []int64         `protobuf:"varint,52,rep,packed,name=full,proto3" json:"full,omitempty"`
 	Spread        map[int64]int32 `protobuf:"bytes,53,rep,name=spread,proto3" json:"spread,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	Busy          []int64         `protobuf:"varint,54,rep,packed,name=busy,proto3" json:"busy,omitempty"`
-	LeaderZone    string          `protobuf:"bytes,55,opt,name=leader_zone,json=leaderZone,proto3" json:"leader_zone,omitempty"`
+	Moved         map[int64]int64 `protobuf:"bytes,54,rep,name=moved,proto3" json:"moved,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Busy          []int64         `protobuf:"varint,55,rep,packed,name=busy,proto3" json:"busy,omitempty"`
+	LeaderZone    string          `protobuf:"bytes,56,opt,name=leader_zone,json=leaderZone,proto3" json:"leader_zone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3140,6 +3141,13 @@ func (x *HeartbeatReply) GetFull() []int64 {
 func (x *HeartbeatReply) GetSpread() map[int64]int32 {
 	if x != nil {
 		return x.Spread
+	}
+	return nil
+}
+
+func (x *HeartbeatReply) GetMoved() map[int64]int64 {
+	if x != nil {
+		return x.Moved
 	}
 	return nil
 }
@@ -6478,7 +6486,9 @@ type Hints struct {
 	// By backend. Frontends relay the scans of the others.
 	Flight map[int64]*FlightPort `protobuf:"bytes,4,rep,name=flight,proto3" json:"flight,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// What the leader's pings have found, by backend.
-	Suspects      map[int64]Suspicion `protobuf:"bytes,5,rep,name=suspects,proto3" json:"suspects,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value,enum=dorisgo.fepb.Suspicion"`
+	Suspects map[int64]Suspicion `protobuf:"bytes,5,rep,name=suspects,proto3" json:"suspects,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value,enum=dorisgo.fepb.Suspicion"`
+	// The BE of each table that has left its first choice, so that the tables are spread evenly. 0.7.0 ignores it.
+	Moved         map[int64]int64 `protobuf:"bytes,6,rep,name=moved,proto3" json:"moved,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6544,6 +6554,13 @@ func (x *Hints) GetFlight() map[int64]*FlightPort {
 func (x *Hints) GetSuspects() map[int64]Suspicion {
 	if x != nil {
 		return x.Suspects
+	}
+	return nil
+}
+
+func (x *Hints) GetMoved() map[int64]int64 {
+	if x != nil {
+		return x.Moved
 	}
 	return nil
 }
@@ -7732,7 +7749,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x04warm\x18\x17 \x01(\bR\x04warm\x12\x1b\n" +
 	"\tcold_debt\x18\x19 \x01(\x05R\bcoldDebt\x12\x1d\n" +
 	"\n" +
-	"dead_bytes\x18\x18 \x01(\x03R\tdeadBytes\"\xf5\x06\n" +
+	"dead_bytes\x18\x18 \x01(\x03R\tdeadBytes\"\xee\a\n" +
 	"\x0eHeartbeatReply\x12#\n" +
 	"\rcatalog_index\x18\x01 \x01(\x04R\fcatalogIndex\x12C\n" +
 	"\avisible\x18\x02 \x03(\v2).dorisgo.fepb.HeartbeatReply.VisibleEntryR\avisible\x12\x1c\n" +
@@ -7749,9 +7766,10 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\ractive_tables\x182 \x01(\x05R\factiveTables\x12\x1a\n" +
 	"\bstopping\x183 \x03(\x03R\bstopping\x12\x12\n" +
 	"\x04full\x184 \x03(\x03R\x04full\x12@\n" +
-	"\x06spread\x185 \x03(\v2(.dorisgo.fepb.HeartbeatReply.SpreadEntryR\x06spread\x12\x12\n" +
-	"\x04busy\x186 \x03(\x03R\x04busy\x12\x1f\n" +
-	"\vleader_zone\x187 \x01(\tR\n" +
+	"\x06spread\x185 \x03(\v2(.dorisgo.fepb.HeartbeatReply.SpreadEntryR\x06spread\x12=\n" +
+	"\x05moved\x186 \x03(\v2'.dorisgo.fepb.HeartbeatReply.MovedEntryR\x05moved\x12\x12\n" +
+	"\x04busy\x187 \x03(\x03R\x04busy\x12\x1f\n" +
+	"\vleader_zone\x188 \x01(\tR\n" +
 	"leaderZone\x1a:\n" +
 	"\fVisibleEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
@@ -7761,7 +7779,11 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x0e2\x17.dorisgo.fepb.SuspicionR\x05value:\x028\x01\x1a9\n" +
 	"\vSpreadEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\x91\x04\n" +
+	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\x1a8\n" +
+	"\n" +
+	"MovedEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x91\x04\n" +
 	"\fBeginRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x13\n" +
@@ -8041,13 +8063,14 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x11GoneReplicasReply\x12\x1f\n" +
 	"\vreplica_ids\x18\x01 \x03(\x03R\n" +
 	"replicaIds\"\x13\n" +
-	"\x11WatchHintsRequest\"\xce\x03\n" +
+	"\x11WatchHintsRequest\"\xbe\x04\n" +
 	"\x05Hints\x12\x1a\n" +
 	"\bstopping\x18\x01 \x03(\x03R\bstopping\x12\x12\n" +
 	"\x04full\x18\x02 \x03(\x03R\x04full\x127\n" +
 	"\x06spread\x18\x03 \x03(\v2\x1f.dorisgo.fepb.Hints.SpreadEntryR\x06spread\x127\n" +
 	"\x06flight\x18\x04 \x03(\v2\x1f.dorisgo.fepb.Hints.FlightEntryR\x06flight\x12=\n" +
-	"\bsuspects\x18\x05 \x03(\v2!.dorisgo.fepb.Hints.SuspectsEntryR\bsuspects\x1a9\n" +
+	"\bsuspects\x18\x05 \x03(\v2!.dorisgo.fepb.Hints.SuspectsEntryR\bsuspects\x124\n" +
+	"\x05moved\x18\x06 \x03(\v2\x1e.dorisgo.fepb.Hints.MovedEntryR\x05moved\x1a9\n" +
 	"\vSpreadEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\x1aS\n" +
@@ -8056,7 +8079,11 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\v2\x18.dorisgo.fepb.FlightPortR\x05value:\x028\x01\x1aT\n" +
 	"\rSuspectsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12-\n" +
-	"\x05value\x18\x02 \x01(\x0e2\x17.dorisgo.fepb.SuspicionR\x05value:\x028\x01\"\xa2\x01\n" +
+	"\x05value\x18\x02 \x01(\x0e2\x17.dorisgo.fepb.SuspicionR\x05value:\x028\x01\x1a8\n" +
+	"\n" +
+	"MovedEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xa2\x01\n" +
 	"\vShowRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x0e\n" +
 	"\x02db\x18\x02 \x01(\tR\x02db\x12\x1c\n" +
@@ -8190,7 +8217,7 @@ func file_fepb_fe_proto_rawDescGZIP() []byte {
 }
 
 var file_fepb_fe_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 109)
+var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 111)
 var file_fepb_fe_proto_goTypes = []any{
 	(WalCopy)(0),                  // 0: dorisgo.fepb.WalCopy
 	(TableFate)(0),                // 1: dorisgo.fepb.TableFate
@@ -8299,12 +8326,14 @@ var file_fepb_fe_proto_goTypes = []any{
 	nil,                           // 104: dorisgo.fepb.HeartbeatReply.VisibleEntry
 	nil,                           // 105: dorisgo.fepb.HeartbeatReply.SuspectsEntry
 	nil,                           // 106: dorisgo.fepb.HeartbeatReply.SpreadEntry
-	nil,                           // 107: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	nil,                           // 108: dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
-	nil,                           // 109: dorisgo.fepb.CatalogEvent.GlobalsEntry
-	nil,                           // 110: dorisgo.fepb.Hints.SpreadEntry
-	nil,                           // 111: dorisgo.fepb.Hints.FlightEntry
-	nil,                           // 112: dorisgo.fepb.Hints.SuspectsEntry
+	nil,                           // 107: dorisgo.fepb.HeartbeatReply.MovedEntry
+	nil,                           // 108: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	nil,                           // 109: dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	nil,                           // 110: dorisgo.fepb.CatalogEvent.GlobalsEntry
+	nil,                           // 111: dorisgo.fepb.Hints.SpreadEntry
+	nil,                           // 112: dorisgo.fepb.Hints.FlightEntry
+	nil,                           // 113: dorisgo.fepb.Hints.SuspectsEntry
+	nil,                           // 114: dorisgo.fepb.Hints.MovedEntry
 }
 var file_fepb_fe_proto_depIdxs = []int32{
 	9,   // 0: dorisgo.fepb.EnsureTableRequest.columns:type_name -> dorisgo.fepb.WantedColumn
@@ -8337,111 +8366,113 @@ var file_fepb_fe_proto_depIdxs = []int32{
 	32,  // 27: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
 	105, // 28: dorisgo.fepb.HeartbeatReply.suspects:type_name -> dorisgo.fepb.HeartbeatReply.SuspectsEntry
 	106, // 29: dorisgo.fepb.HeartbeatReply.spread:type_name -> dorisgo.fepb.HeartbeatReply.SpreadEntry
-	19,  // 30: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
-	36,  // 31: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
-	107, // 32: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	41,  // 33: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
-	19,  // 34: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
-	43,  // 35: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	37,  // 36: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
-	42,  // 37: dorisgo.fepb.CommitRequest.copied:type_name -> dorisgo.fepb.Copied
-	35,  // 38: dorisgo.fepb.CommitRequest.name:type_name -> dorisgo.fepb.BeginRequest
-	45,  // 39: dorisgo.fepb.CommitRequest.draft:type_name -> dorisgo.fepb.Draft
-	47,  // 40: dorisgo.fepb.CommitReply.taken:type_name -> dorisgo.fepb.TokenHolder
-	38,  // 41: dorisgo.fepb.CommitReply.next:type_name -> dorisgo.fepb.BeginReply
-	22,  // 42: dorisgo.fepb.CommitReply.log_mark:type_name -> dorisgo.fepb.LogMark
-	47,  // 43: dorisgo.fepb.CheckTokenReply.stored:type_name -> dorisgo.fepb.TokenHolder
-	19,  // 44: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
-	0,   // 45: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
-	1,   // 46: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
-	108, // 47: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
-	43,  // 48: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	65,  // 49: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
-	109, // 50: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
-	22,  // 51: dorisgo.fepb.CatalogEvent.log_mark:type_name -> dorisgo.fepb.LogMark
-	33,  // 52: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	110, // 53: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
-	111, // 54: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
-	112, // 55: dorisgo.fepb.Hints.suspects:type_name -> dorisgo.fepb.Hints.SuspectsEntry
-	87,  // 56: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
-	90,  // 57: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
-	93,  // 58: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
-	97,  // 59: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
-	97,  // 60: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
-	2,   // 61: dorisgo.fepb.HeartbeatReply.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
-	25,  // 62: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
-	2,   // 63: dorisgo.fepb.Hints.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
-	24,  // 64: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
-	35,  // 65: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
-	44,  // 66: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
-	56,  // 67: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
-	58,  // 68: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
-	60,  // 69: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
-	62,  // 70: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
-	64,  // 71: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
-	77,  // 72: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
-	79,  // 73: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
-	81,  // 74: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
-	67,  // 75: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
-	73,  // 76: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
-	69,  // 77: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
-	39,  // 78: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
-	71,  // 79: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
-	6,   // 80: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
-	8,   // 81: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
-	4,   // 82: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
-	48,  // 83: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
-	54,  // 84: dorisgo.fepb.Frontend.ReportLogin:input_type -> dorisgo.fepb.ReportLoginRequest
-	52,  // 85: dorisgo.fepb.Frontend.MayStop:input_type -> dorisgo.fepb.MayStopRequest
-	50,  // 86: dorisgo.fepb.Frontend.Replaceable:input_type -> dorisgo.fepb.ReplaceableRequest
-	75,  // 87: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
-	83,  // 88: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
-	85,  // 89: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
-	88,  // 90: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
-	94,  // 91: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
-	91,  // 92: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
-	96,  // 93: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
-	11,  // 94: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
-	15,  // 95: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
-	17,  // 96: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
-	34,  // 97: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
-	38,  // 98: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
-	46,  // 99: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
-	57,  // 100: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
-	59,  // 101: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
-	61,  // 102: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
-	63,  // 103: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
-	66,  // 104: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
-	78,  // 105: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
-	80,  // 106: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
-	82,  // 107: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
-	68,  // 108: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
-	74,  // 109: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
-	70,  // 110: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
-	40,  // 111: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
-	72,  // 112: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
-	7,   // 113: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
-	10,  // 114: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
-	5,   // 115: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
-	49,  // 116: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
-	55,  // 117: dorisgo.fepb.Frontend.ReportLogin:output_type -> dorisgo.fepb.ReportLoginReply
-	53,  // 118: dorisgo.fepb.Frontend.MayStop:output_type -> dorisgo.fepb.MayStopReply
-	51,  // 119: dorisgo.fepb.Frontend.Replaceable:output_type -> dorisgo.fepb.ReplaceableReply
-	76,  // 120: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
-	84,  // 121: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
-	86,  // 122: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
-	89,  // 123: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
-	95,  // 124: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
-	92,  // 125: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
-	98,  // 126: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
-	12,  // 127: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
-	16,  // 128: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
-	18,  // 129: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
-	97,  // [97:130] is the sub-list for method output_type
-	64,  // [64:97] is the sub-list for method input_type
-	64,  // [64:64] is the sub-list for extension type_name
-	64,  // [64:64] is the sub-list for extension extendee
-	0,   // [0:64] is the sub-list for field type_name
+	107, // 30: dorisgo.fepb.HeartbeatReply.moved:type_name -> dorisgo.fepb.HeartbeatReply.MovedEntry
+	19,  // 31: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
+	36,  // 32: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
+	108, // 33: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	41,  // 34: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
+	19,  // 35: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
+	43,  // 36: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	37,  // 37: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
+	42,  // 38: dorisgo.fepb.CommitRequest.copied:type_name -> dorisgo.fepb.Copied
+	35,  // 39: dorisgo.fepb.CommitRequest.name:type_name -> dorisgo.fepb.BeginRequest
+	45,  // 40: dorisgo.fepb.CommitRequest.draft:type_name -> dorisgo.fepb.Draft
+	47,  // 41: dorisgo.fepb.CommitReply.taken:type_name -> dorisgo.fepb.TokenHolder
+	38,  // 42: dorisgo.fepb.CommitReply.next:type_name -> dorisgo.fepb.BeginReply
+	22,  // 43: dorisgo.fepb.CommitReply.log_mark:type_name -> dorisgo.fepb.LogMark
+	47,  // 44: dorisgo.fepb.CheckTokenReply.stored:type_name -> dorisgo.fepb.TokenHolder
+	19,  // 45: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
+	0,   // 46: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
+	1,   // 47: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
+	109, // 48: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	43,  // 49: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	65,  // 50: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
+	110, // 51: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
+	22,  // 52: dorisgo.fepb.CatalogEvent.log_mark:type_name -> dorisgo.fepb.LogMark
+	33,  // 53: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	111, // 54: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
+	112, // 55: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
+	113, // 56: dorisgo.fepb.Hints.suspects:type_name -> dorisgo.fepb.Hints.SuspectsEntry
+	114, // 57: dorisgo.fepb.Hints.moved:type_name -> dorisgo.fepb.Hints.MovedEntry
+	87,  // 58: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
+	90,  // 59: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
+	93,  // 60: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
+	97,  // 61: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
+	97,  // 62: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
+	2,   // 63: dorisgo.fepb.HeartbeatReply.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
+	25,  // 64: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
+	2,   // 65: dorisgo.fepb.Hints.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
+	24,  // 66: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
+	35,  // 67: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
+	44,  // 68: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
+	56,  // 69: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
+	58,  // 70: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
+	60,  // 71: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
+	62,  // 72: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
+	64,  // 73: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
+	77,  // 74: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
+	79,  // 75: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
+	81,  // 76: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
+	67,  // 77: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
+	73,  // 78: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
+	69,  // 79: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
+	39,  // 80: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
+	71,  // 81: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
+	6,   // 82: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
+	8,   // 83: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
+	4,   // 84: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
+	48,  // 85: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
+	54,  // 86: dorisgo.fepb.Frontend.ReportLogin:input_type -> dorisgo.fepb.ReportLoginRequest
+	52,  // 87: dorisgo.fepb.Frontend.MayStop:input_type -> dorisgo.fepb.MayStopRequest
+	50,  // 88: dorisgo.fepb.Frontend.Replaceable:input_type -> dorisgo.fepb.ReplaceableRequest
+	75,  // 89: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
+	83,  // 90: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
+	85,  // 91: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
+	88,  // 92: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
+	94,  // 93: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
+	91,  // 94: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
+	96,  // 95: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
+	11,  // 96: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
+	15,  // 97: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
+	17,  // 98: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
+	34,  // 99: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
+	38,  // 100: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
+	46,  // 101: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
+	57,  // 102: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
+	59,  // 103: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
+	61,  // 104: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
+	63,  // 105: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
+	66,  // 106: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
+	78,  // 107: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
+	80,  // 108: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
+	82,  // 109: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
+	68,  // 110: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
+	74,  // 111: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
+	70,  // 112: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
+	40,  // 113: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
+	72,  // 114: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
+	7,   // 115: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
+	10,  // 116: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
+	5,   // 117: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
+	49,  // 118: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
+	55,  // 119: dorisgo.fepb.Frontend.ReportLogin:output_type -> dorisgo.fepb.ReportLoginReply
+	53,  // 120: dorisgo.fepb.Frontend.MayStop:output_type -> dorisgo.fepb.MayStopReply
+	51,  // 121: dorisgo.fepb.Frontend.Replaceable:output_type -> dorisgo.fepb.ReplaceableReply
+	76,  // 122: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
+	84,  // 123: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
+	86,  // 124: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
+	89,  // 125: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
+	95,  // 126: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
+	92,  // 127: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
+	98,  // 128: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
+	12,  // 129: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
+	16,  // 130: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
+	18,  // 131: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
+	99,  // [99:132] is the sub-list for method output_type
+	66,  // [66:99] is the sub-list for method input_type
+	66,  // [66:66] is the sub-list for extension type_name
+	66,  // [66:66] is the sub-list for extension extendee
+	0,   // [0:66] is the sub-list for field type_name
 }
 
 func init() { file_fepb_fe_proto_init() }
@@ -8456,7 +8487,7 @@ func file_fepb_fe_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fepb_fe_proto_rawDesc), len(file_fepb_fe_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   109,
+			NumMessages:   111,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

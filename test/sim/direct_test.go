@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
@@ -64,17 +65,22 @@ func (c *cluster) measured(name string) []int64 {
 type commitLog struct {
 	commits, rows int
 	origins       map[*node]bool
+	// last is the origin of the newest group.
+	last *node
 }
 
 func (c *cluster) commitsOf(names ...string) commitLog {
 	log := commitLog{origins: map[*node]bool{}}
 	c.view(func(st *meta.State) {
-		for _, t := range st.Txns(st.DatabaseByName("d").ID) {
+		txns := st.Txns(st.DatabaseByName("d").ID)
+		slices.SortFunc(txns, func(a, b *txn.Txn) int { return cmp.Compare(a.ID, b.ID) })
+		for _, t := range txns {
 			if t.State == txn.Visible && slices.Contains(names, st.Table(t.TableID).Name) {
 				log.commits++
 				log.rows += int(t.LoadedRows)
 				if t.Group != nil {
-					log.origins[c.nodeOf(st, t.Origin())] = true
+					log.last = c.nodeOf(st, t.Origin())
+					log.origins[log.last] = true
 				}
 			}
 		}
@@ -111,8 +117,8 @@ func (c *cluster) countCommitMessages() *atomic.Int64 {
 func TestCommitsDoNotGrowWithBackends(t *testing.T) {
 	const (
 		tables, rate, seconds = 12, 12, 5
-		// The budget is 20 a second. Each table also has five commits saved up, and the leader takes a heartbeat to count it.
-		mostCommits = 20*(seconds+1) + 6*tables
+		// The budget is 20 a second. Each table also has commits saved up, takes a heartbeat to be counted, and may move once.
+		mostCommits = 20*(seconds+1) + 9*tables
 		// Each commit has a begin, and a publish order for each replica.
 		mostMessages = 5*mostCommits + tables
 	)
@@ -154,9 +160,15 @@ func TestCommitsDoNotGrowWithBackends(t *testing.T) {
 				if commits > mostCommits || messages.Load() > mostMessages {
 					c.problem("want at most %d commits and %d messages", mostCommits, mostMessages)
 				}
+				tablesOf := map[*node]int{}
 				for _, name := range names {
-					if got, origins := c.measured(name), c.commitsOf(name).origins; !slices.Equal(got, want) || len(origins) != 1 {
-						c.problem("%s has the rows %v from %d backends", name, got, len(origins))
+					if got := c.measured(name); !slices.Equal(got, want) {
+						c.problem("%s has the rows %v", name, got)
+					}
+					last := c.commitsOf(name).last
+					tablesOf[last]++
+					if tablesOf[last] > (tables+backends-1)/backends {
+						c.problem("%s ends up with %d tables", last.name, tablesOf[last])
 					}
 				}
 			})
