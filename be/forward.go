@@ -36,7 +36,9 @@ func (f *forwarder) Route(t *meta.Table, async bool, refused []int64) int64 {
 	if leaders := f.leaderZone.Load(); leaders != nil && !async {
 		zone = *leaders
 	}
-	id, err := f.router.Group(router.TableOf(t, zone), backends)
+	table := router.TableOf(t, zone)
+	table.Here = f.peers.Self
+	id, err := f.router.Group(table, backends)
 	if err != nil {
 		return 0
 	}

@@ -517,6 +517,7 @@ func (n *Node) serve() error {
 	g.Committed, g.Count = n.Metrics.Committed, n.pulse.AddCommit
 	g.Present, g.Pace = n.currentTable, n.Sink.Pace
 	g.ActiveTables = func() int { return int(n.lastReply.Load().GetActiveTables()) }
+	g.Spread = func(tableID int64) int { return min(int(n.lastReply.Load().GetSpread()[tableID]), n.Catalog.Live()) }
 	var err error
 	if n.Groups, err = groupcommit.New(g); err != nil {
 		return err

@@ -107,7 +107,7 @@ func readSmall(b *buffer.Buffer, body io.Reader) (whole bool, err error) {
 
 // sendSmall passes a whole body on, in one message if the backend takes that. After NotAdmitted, nothing is stored.
 func (n *Node) sendSmall(ctx context.Context, be *meta.Backend, h *bepb.DirectHead, body []byte) (*bepb.DirectReply, error) {
-	if be.FeatureLevel < meta.DirectCallLevel {
+	if be.FeatureLevel < meta.ForwardLevel {
 		return n.streamDirect(ctx, be, h, bytes.NewReader(body))
 	}
 	r := &bepb.DirectWriteRequest{Head: h, Data: body, End: true}

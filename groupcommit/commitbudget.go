@@ -23,14 +23,20 @@ const (
 	savedShare = time.Second
 )
 
+// autoPause is the time that a commit takes from a table's share. The backends of a hot table divide the shortest pause's rate between them.
+func (m *Manager) autoPause(tableID int64) time.Duration {
+	share := time.Duration(m.opts.ActiveTables()) * time.Second / clusterCommits
+	least := time.Duration(max(m.opts.Spread(tableID), 1)) * minAutoPause
+	return min(max(share, least), maxAutoPause)
+}
+
 // wait is how long it takes until the table may seal a group.
 func (b *commitBudget) wait(now time.Time) time.Duration {
 	return b.spentUntil.Add(-savedShare).Sub(now)
 }
 
 // spend counts a seal. One that came early, as that of a full group, does not add to the next group's pause.
-func (b *commitBudget) spend(now time.Time, activeTables int) {
-	pause := min(max(time.Duration(activeTables)*time.Second/clusterCommits, minAutoPause), maxAutoPause)
+func (b *commitBudget) spend(now time.Time, pause time.Duration) {
 	ahead := min(max(b.spentUntil.Sub(now), 0), savedShare)
 	b.spentUntil = now.Add(ahead + pause)
 }

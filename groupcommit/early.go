@@ -208,7 +208,7 @@ func (q *queue) enterLane() {
 			q.sample = q.t.throttle.seal(q.work)
 		}
 		if q.usesBudget() {
-			q.t.commits.spend(q.sealedAt, q.t.m.opts.ActiveTables())
+			q.t.commits.spend(q.sealedAt, q.t.m.autoPause(q.t.id))
 		}
 	}
 }

@@ -65,6 +65,8 @@ type Options struct {
 	Pace func(tableID int64) time.Duration
 	// ActiveTables (may be nil) is how many tables of the cluster share its budget of commits.
 	ActiveTables func() int
+	// Spread (may be nil) is over how many backends a hot table is spread, and 0 for any other.
+	Spread func(tableID int64) int
 	// Drafts is nil if every group begins before it takes loads.
 	Drafts Drafts
 	// Rand draws request ids of begins, concurrently, and never fails; nil means
@@ -90,6 +92,9 @@ func (o *Options) setDefaults() {
 	}
 	if o.ActiveTables == nil {
 		o.ActiveTables = func() int { return 0 }
+	}
+	if o.Spread == nil {
+		o.Spread = func(int64) int { return 0 }
 	}
 	o.MemLimit = cmp.Or(o.MemLimit, 64<<20)
 	o.MaxWALsPerTable = cmp.Or(o.MaxWALsPerTable, 10)

@@ -93,8 +93,8 @@ import (
 //   - a restored partition keeps the time of its last write.
 var FeatureLevel = 7 + uint32(len(trial))
 
-// DirectCallLevel is the feature level from which a backend takes a small direct write in one message, and knows urgent loads.
-const DirectCallLevel = 7
+// ForwardLevel is the feature level from which a backend takes a small direct write in one message, and knows urgent loads.
+const ForwardLevel = 7
 
 // CatalogLeaseLevel is the feature level from which every leader respects leases on the catalog.
 const CatalogLeaseLevel = 6

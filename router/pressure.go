@@ -22,6 +22,16 @@ type Pressure struct {
 // Add counts a group of a table: its bytes in memory, and the table's
 // group_commit_interval_ms and group_commit_data_bytes.
 func (p *Pressure) Add(table, bytes int64, intervalMs, dataBytes int32, now time.Time) {
+	p.add(table, bytes, spreadAt*int64(dataBytes), min(int64(intervalMs)/1000+1, maxWindow), now)
+}
+
+// AddRate is Add for a table that gets one more BE for each perSecond of its work, on average over some time.
+func (p *Pressure) AddRate(table, work, perSecond int64, over time.Duration, now time.Time) {
+	seconds := min(int64(over/time.Second)+1, maxWindow)
+	p.add(table, work, perSecond*seconds, seconds, now)
+}
+
+func (p *Pressure) add(table, size, perBackend, seconds int64, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	w := p.tables[table]
@@ -32,8 +42,8 @@ func (p *Pressure) Add(table, bytes int64, intervalMs, dataBytes int32, now time
 		w = &window{}
 		p.tables[table] = w
 	}
-	w.dataBytes = int64(dataBytes)
-	w.add(now, min(int64(intervalMs)/1000+1, maxWindow), bytes)
+	w.perBackend = perBackend
+	w.add(now, seconds, size)
 }
 
 // Spread is over how many BEs the loads of saturated tables go. Tables without
@@ -46,7 +56,7 @@ func (p *Pressure) Spread(now time.Time) map[int64]int32 {
 		w.add(now, int64(len(w.buckets)), 0)
 		if w.sum == 0 {
 			delete(p.tables, id)
-		} else if n := w.sum / (spreadAt * max(w.dataBytes, 1)); n > 0 {
+		} else if n := w.sum / max(w.perBackend, 1); n > 0 {
 			out[id] = int32(min(1+n, 1<<20))
 		}
 	}
@@ -55,10 +65,10 @@ func (p *Pressure) Spread(now time.Time) map[int64]int32 {
 
 // window counts bytes in buckets of a second.
 type window struct {
-	dataBytes int64
-	second    int64
-	buckets   []int64
-	sum       int64
+	perBackend int64
+	second     int64
+	buckets    []int64
+	sum        int64
 }
 
 // add counts size at now, in a window of the last n seconds.

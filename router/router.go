@@ -34,6 +34,8 @@ type Table struct {
 	OneBE bool
 	// Zone is preferred, unless it is empty.
 	Zone string
+	// Here, unless it is 0, is the BE that has the load. It keeps the load if it is among those that the table spreads over.
+	Here int64
 }
 
 // TableOf describes a table of the catalog, whose loads prefer a zone.
@@ -72,7 +74,11 @@ func (r *Router) Group(t Table, backends []Backend) (int64, error) {
 		return 0, err
 	}
 	if width := min(int(c.hints.GetSpread()[t.ID]), c.usable); width > 1 && !t.OneBE {
-		return c.rank(t.ID)[rand.IntN(width)], nil
+		among := c.rank(t.ID)[:width]
+		if slices.Contains(among, t.Here) {
+			return t.Here, nil
+		}
+		return among[rand.IntN(width)], nil
 	}
 	c.prefer(r.Near(t.Zone))
 	if id, moved := c.hints.GetMoved()[t.ID]; moved && slices.ContainsFunc(backends, func(b Backend) bool { return b.ID == id && c.takes(b) }) {

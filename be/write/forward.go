@@ -3,6 +3,7 @@ package write
 import (
 	"context"
 	"encoding/binary"
+	"sync"
 	"time"
 
 	"dorisgo/block"
@@ -25,6 +26,8 @@ const (
 	maxForwardBytes = 1 << 20
 	// forwardTries is how many backends are asked before a load stays here.
 	forwardTries = 2
+	// maxForwardRate is how many loads of a table a backend forwards in a second. The calls for more would cost more than its own commits.
+	maxForwardRate = 200
 )
 
 // Forwarder is a Writer's way to the groups of other backends.
@@ -41,7 +44,7 @@ func (w *Writer) mayForward(g *GroupLoad) bool {
 		return false
 	}
 	// An older backend would let an urgent load wait for the table's interval.
-	understood := g.Async || !g.Urgent || w.Sink.FeatureLevel() >= meta.DirectCallLevel
+	understood := g.Async || !g.Urgent || w.Sink.FeatureLevel() >= meta.ForwardLevel
 	return understood && g.Block.Bytes() <= min(maxForwardBytes, int(g.Table.Props.GroupCommitDataBytes))
 }
 
@@ -49,6 +52,9 @@ func (w *Writer) mayForward(g *GroupLoad) bool {
 func (w *Writer) forward(ctx context.Context, g *GroupLoad) (ack groupcommit.Ack, handled bool, err error) {
 	to := w.Forwarder.Route(g.Table, g.Async, nil)
 	if to == 0 || to == w.BackendID {
+		return ack, false, nil
+	}
+	if g.Table.Keys == meta.DuplicateKeys && w.forwardRates.add(g.Table.ID) > maxForwardRate {
 		return ack, false, nil
 	}
 	encoded := buffer.Get(g.Block.Bytes() + 2*g.Block.NumCols() + binary.MaxVarintLen64)
@@ -96,6 +102,28 @@ func forwardedAck(g *GroupLoad, r *bepb.LoadReply) groupcommit.Ack {
 		g.Admitted()
 	}
 	return ack
+}
+
+// loadRates counts the loads of tables in each second. It is safe for concurrent use, and its zero value is ready.
+type loadRates struct {
+	mu            sync.Mutex
+	second        int64
+	current, last map[int64]int
+}
+
+// add counts a load, and returns its table's count in this second or in the last one, whichever is higher.
+func (r *loadRates) add(tableID int64) int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if now := time.Now().Unix(); now != r.second {
+		r.last, r.current = r.current, map[int64]int{}
+		if now != r.second+1 {
+			r.last = nil
+		}
+		r.second = now
+	}
+	r.current[tableID]++
+	return max(r.current[tableID], r.last[tableID])
 }
 
 // errSaturated sends a forwarded load on to another backend.

@@ -49,10 +49,11 @@ type Options struct {
 // Writer stores blocks, in a group or in a transaction of their own. It is safe for concurrent use.
 type Writer struct {
 	Options
-	aborter  *aborter
-	sharer   *sharer
-	ids      autoid.Filler
-	underWay updatesUnderWay
+	aborter      *aborter
+	sharer       *sharer
+	ids          autoid.Filler
+	underWay     updatesUnderWay
+	forwardRates loadRates
 }
 
 // NewWriter returns a writer, whose Run the caller must start.

@@ -118,16 +118,6 @@ func (b *Backends) Load(ctx context.Context, be *meta.Backend, item *bepb.LoadIt
 	return nil, err
 }
 
-// WriteSmall runs a direct write whose whole body is in r. NotAdmitted means that the BE has stored nothing of it.
-func (b *Backends) WriteSmall(ctx context.Context, be *meta.Backend, r *bepb.DirectWriteRequest) (*bepb.DirectReply, error) {
-	reply := &bepb.DirectReply{}
-	err := b.pool.Calls(node(be), peer.DirectService).CallIfReached(ctx, r, reply)
-	if peer.NotSent(err) {
-		return nil, doriserr.Wrap(doriserr.NotAdmitted, err, "the request was not sent")
-	}
-	return reply, err
-}
-
 // Lookup reads rows by key, over a connection that no load or order shares.
 func (b *Backends) Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupRequest) (*bepb.LookupReply, error) {
 	if l := b.Local(be); l != nil {
@@ -204,6 +194,16 @@ func (b *Backends) LoadData(ctx context.Context, be *meta.Backend) (bepb.Backend
 // DirectWrite returns when the BE has taken the call.
 func (b *Backends) DirectWrite(ctx context.Context, be *meta.Backend) (bepb.Backend_DirectWriteClient, error) {
 	return open(ctx, b, be, bepb.BackendClient.DirectWrite)
+}
+
+// WriteSmall runs a direct write whose whole body is in r. NotAdmitted means that the BE has stored nothing of it.
+func (b *Backends) WriteSmall(ctx context.Context, be *meta.Backend, r *bepb.DirectWriteRequest) (*bepb.DirectReply, error) {
+	reply := &bepb.DirectReply{}
+	err := b.pool.Calls(node(be), peer.DirectService).CallIfReached(ctx, r, reply)
+	if peer.NotSent(err) {
+		return nil, doriserr.Wrap(doriserr.NotAdmitted, err, "the request was not sent")
+	}
+	return reply, err
 }
 
 // PinFiles returns when the BE has taken the request.

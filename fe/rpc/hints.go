@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -55,10 +56,14 @@ func (s *Server) hint() {
 // addHints tells a BE what it needs to pace its groups, and to route the loads that it forwards.
 func (s *Server) addHints(reply *fepb.HeartbeatReply) {
 	now, _ := s.hints.get()
-	reply.ActiveTables = int32(s.activity().tables)
+	active := s.activity()
+	reply.ActiveTables = int32(active.tables)
 	reply.Stopping = now.Stopping
 	reply.Full = now.Full
-	reply.Spread = now.Spread
+	reply.Spread = maps.Clone(active.spread)
+	for table, width := range now.Spread {
+		reply.Spread[table] = max(reply.Spread[table], width)
+	}
 	reply.Moved = now.Moved
 	reply.Busy = s.cfg.Router.Near(s.cfg.Zone).Busy
 	reply.LeaderZone = s.cfg.Zone
@@ -83,8 +88,8 @@ func (s *Server) notePressure(t *txn.Txn, bytes int64) {
 	}
 	now := time.Now()
 	s.pressure.Add(table.ID, bytes, int32(table.GroupInterval().Milliseconds()), table.Props.GroupCommitDataBytes, now)
-	if table.AutoInterval() && t.Group != nil && t.Group.Async {
-		s.active.add(table, t.Origin(), now)
+	if t.Group != nil && t.Group.Async {
+		s.active.add(table, t, bytes, now)
 	}
 }
 

@@ -5,7 +5,7 @@ var readMutations = []mutation{
 	{"backpressure: compaction delays no acknowledged row", "groupcommit/commit.go", `tx.Throttled = b.async`, `tx.Throttled = false`, "groupcommit", "TestCompactionSlowsWritersButNotAcknowledgedRows"},
 	{"backpressure: also behind a replay", "groupcommit/commit.go", `b.ticket.await(m, replayPatience)`, `b.ticket.await(m, 0)`, "groupcommit", "TestOrderedGroupsCatchUpAfterAReplay"},
 	{"backpressure: also on a slow machine", "groupcommit/throttle.go", `th.moveFloor(s.floor, took)`, ``, "groupcommit", "TestVisibilityIsBounded"},
-	{"backpressure: writers are slowed", "groupcommit/throttle.go", `full > 0.75`, `false`, "groupcommit", "TestVisibilityIsBounded"},
+	{"backpressure: writers are slowed", "groupcommit/throttle.go", `full > throttleFrom`, `false`, "groupcommit", "TestVisibilityIsBounded"},
 	{"backpressure: a large load is answered late", "groupcommit/add.go", `if j.delay > 0 {`, `if false {`, "groupcommit", "TestVisibilityIsBounded"},
 	{"backpressure: groups do not queue up", "groupcommit/queue.go", `const maxCommitting = 2`, `const maxCommitting = 2000`, "groupcommit", "TestVisibilityIsBounded"},
 	{"early-seals: the next group is open first", "groupcommit/early.go", `if t.opening[q.key] != nil {`, `if false {`, "groupcommit", "TestReadersShareASeal"},

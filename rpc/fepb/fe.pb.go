@@ -2991,7 +2991,7 @@ type HeartbeatReply struct {
 	Suspects map[int64]Suspicion `protobuf:"bytes,43,rep,name=suspects,proto3" json:"suspects,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value,enum=dorisgo.fepb.Suspicion"`
 	// The number of tables that share the cluster's budget of commits. Releases up to 0.7.0 send 0.
 	ActiveTables int32 `protobuf:"varint,50,opt,name=active_tables,json=activeTables,proto3" json:"active_tables,omitempty"`
-	// These let a backend route direct writes as the frontends route INSERTs. The first four are as in Hints.
+	// These let a backend route direct writes as the frontends route INSERTs. The first four are as in Hints, but tables spread sooner.
 	// Releases up to 0.7.0 send none.
 	Stopping      []int64         `protobuf:"varint,51,rep,packed,name=stopping,proto3" json:"stopping,omitempty"`
 	Full          []int64         `protobuf:"varint,52,rep,packed,name=full,proto3" json:"full,omitempty"`

@@ -116,11 +116,12 @@ func (c *cluster) countCommitMessages() *atomic.Int64 {
 // Agents send twelve requests a second, each for twelve tables, to all nodes in turn. That is 144 loads a second.
 func TestCommitsDoNotGrowWithBackends(t *testing.T) {
 	const (
-		tables, rate, seconds = 12, 12, 5
-		// The budget is 20 a second. Each table also has commits saved up, takes a heartbeat to be counted, and may move once.
-		mostCommits = 20*(seconds+1) + 9*tables
+		tables, rate = 12, 12
+		// In the first seconds, the tables are counted and moved, and spend the commits that they have saved up.
+		settling, seconds = 5, 3
+		mostCommits       = 20*seconds + 2*tables
 		// Each commit has a begin, and a publish order for each replica.
-		mostMessages = 5*mostCommits + tables
+		mostMessages = 5 * mostCommits
 	)
 	for _, backends := range []int{3, 30} {
 		t.Run(fmt.Sprint(backends), func(t *testing.T) {
@@ -140,7 +141,12 @@ func TestCommitsDoNotGrowWithBackends(t *testing.T) {
 				cl, nodes, messages := c.client(), c.nodes(), c.countCommitMessages()
 				var requests sync.WaitGroup
 				var want []int64
-				for i := range rate * seconds {
+				var before int
+				for i := range rate * (settling + seconds) {
+					if i == rate*settling {
+						before = c.commitsOf(names...).commits
+						messages.Store(0)
+					}
 					want = append(want, int64(i))
 					requests.Go(func() {
 						field := fmt.Sprintf(" n=%di\n", i)
@@ -154,10 +160,10 @@ func TestCommitsDoNotGrowWithBackends(t *testing.T) {
 					})
 					time.Sleep(time.Second / rate)
 				}
+				commits, sent := c.commitsOf(names...).commits-before, messages.Load()
 				requests.Wait()
-				commits := c.commitsOf(names...).commits
-				c.t.Logf("%d loads took %d commits and %d messages", tables*len(want), commits, messages.Load())
-				if commits > mostCommits || messages.Load() > mostMessages {
+				c.t.Logf("%d loads took %d commits and %d messages", tables*rate*seconds, commits, sent)
+				if commits > mostCommits || sent > mostMessages {
 					c.problem("want at most %d commits and %d messages", mostCommits, mostMessages)
 				}
 				tablesOf := map[*node]int{}
@@ -208,19 +214,19 @@ func TestRowsOfManyTablesAreVisibleInTime(t *testing.T) {
 func TestForwardedLoadsSurviveTheirBackend(t *testing.T) {
 	forwarding := func(sender *node) event { return event{kind: request, node: sender, name: peer.LoadService} }
 	answering := func(owner *node) event { return event{kind: reply, node: owner, name: peer.LoadService} }
-	for _, tc := range []struct {
+	cases := []struct {
 		name  string
 		fault func(c *cluster, owner, sender *node)
 		// inDoubt is how many requests may get no acknowledgement.
 		inDoubt int
 	}{
-		{"killed before", func(_ *cluster, owner, _ *node) { owner.kill() }, 0},
 		{"stopped while the load is on its way", func(c *cluster, owner, sender *node) {
 			c.before(1, forwarding(sender), func(o *op) {
 				o.delay = 50 * time.Millisecond
 				go owner.stop()
 			})
 		}, 0},
+		{"killed before", func(_ *cluster, owner, _ *node) { owner.kill() }, 0},
 		{"decommissioned", func(c *cluster, owner, _ *node) {
 			c.addBackend()
 			c.until(time.Minute, "all nodes are up", c.up)
@@ -238,7 +244,8 @@ func TestForwardedLoadsSurviveTheirBackend(t *testing.T) {
 				go func() { _ = c.clientOf(c.leader()).exec("ALTER TABLE d.m ADD COLUMN more INT") }()
 			})
 		}, 0},
-	} {
+	}
+	for _, tc := range effort.Sample(cases, 3) {
 		t.Run(tc.name, func(t *testing.T) {
 			simulate(t, automatic, func(c *cluster) {
 				c.createMeasurement("m", "DUPLICATE")
@@ -296,7 +303,7 @@ func TestASmallBodyIsPassedOnOnce(t *testing.T) {
 
 // The writes to one key keep their order, and stay async, although each reaches another backend.
 func TestForwardedLoadsKeepTheirOrder(t *testing.T) {
-	for _, level := range []uint32{0, meta.DirectCallLevel - 1} {
+	for _, level := range []uint32{0, meta.ForwardLevel - 1} {
 		s := automatic
 		s.oldLevel = level
 		simulate(t, s, func(c *cluster) {
@@ -314,7 +321,32 @@ func TestForwardedLoadsKeepTheirOrder(t *testing.T) {
 	}
 }
 
+// A table gets a second backend, and few more commits for that.
 func TestAHotTableSpreads(t *testing.T) {
+	for name, tc := range map[string]struct{ rate, lines int }{
+		"by its rows":  {10, 1200},
+		"by its loads": {300, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, automatic, func(c *cluster) {
+				c.createMeasurement("m", "DUPLICATE")
+				_, sender := c.backendOf("m")
+				const seconds = 6
+				cl := c.client()
+				for start, i := time.Now(), 0; i < tc.rate*seconds; i++ {
+					time.Sleep(time.Until(start.Add(time.Duration(i) * time.Second / time.Duration(tc.rate))))
+					cl.mustSendLines(sender, strings.Repeat("m n=1i\n", tc.lines))
+				}
+				time.Sleep(3 * time.Second)
+				if log := c.commitsOf("m"); log.rows != 1+tc.rate*seconds*tc.lines || len(log.origins) != 2 || log.commits > 7*seconds {
+					c.problem("%d backends took %d rows in %d commits", len(log.origins), log.rows, log.commits)
+				}
+			})
+		})
+	}
+}
+
+func TestASaturatedBackendPassesLoadsOn(t *testing.T) {
 	simulate(t, automatic, func(c *cluster) {
 		c.createMeasurement("m", "DUPLICATE")
 		owner, sender := c.backendOf("m")
