@@ -114,12 +114,12 @@ func (n *Node) unexplained(o *fepb.Outcome) []rowset.Meta {
 // settle quarantines rowsets, and then acts on the outcome. The same rows get the same label on all replicas,
 // and in all attempts to write their transaction.
 func (n *Node) settle(ctx context.Context, o *fepb.Outcome, rowsets []rowset.Meta) error {
-	names, repeats := n.orphans.namesAt(0), map[string]int{}
+	tables, repeats := n.orphans.tableIDs(), map[string]int{}
 	for i, rs := range rowsets {
 		inAttempt := fmt.Sprintf("%x %d", rs.ID[:12], rs.Checksum)
 		repeats[inAttempt]++
 		label := fmt.Sprintf("txn_%019d_%d_%08x_%d", rs.TxnID, rs.TabletID, rs.Checksum, repeats[inAttempt])
-		h := &wal.Header{TableID: names[rs.PartitionID].TableID, Columns: rs.Columns, Label: label}
+		h := &wal.Header{TableID: tables[rs.PartitionID], Columns: rs.Columns, Label: label}
 		encoded, err := n.Engine.ReadPending(ctx, rs)
 		switch {
 		case rs.Bytes*int64(len(rowsets)-i) > n.WALs.Space()[0].Available: // a huge load must not fill the disk

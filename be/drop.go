@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
@@ -42,13 +41,14 @@ func newDropper(n *Node) *dropper {
 
 func (d *dropper) search() map[int64]bool {
 	missing := map[int64]bool{}
-	for _, id := range d.n.Engine.LivePartitions() {
-		missing[id] = true
+	stored := d.n.Engine.LivePartitions()
+	placed := d.n.placement()
+	for _, id := range stored {
+		if !placed.hasPartition(id) {
+			missing[id] = true
+		}
 	}
-	d.n.eachReplica(func(p *meta.Partition, _ *meta.Tablet, _ meta.Replica) {
-		delete(missing, p.ID)
-		delete(d.unseen, p.ID)
-	})
+	maps.DeleteFunc(d.unseen, func(id int64, _ bool) bool { return placed.hasPartition(id) })
 	return missing
 }
 

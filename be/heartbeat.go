@@ -202,7 +202,7 @@ func (n *Node) addUsage(r *fepb.HeartbeatRequest) {
 		trash += d.Trash
 	}
 	r.TrashBytes = &trash
-	r.Tablets = int64(len(n.assigned()))
+	r.Tablets = int64(n.placement().count())
 }
 
 // resolveEvery is how often rowsets of undecided transactions are checked: a

@@ -194,10 +194,10 @@ type Node struct {
 	lastReply atomic.Pointer[fepb.HeartbeatReply]
 	answered  atomic.Pointer[time.Time]
 	forwarder forwarder
-	// placed is the last result of placement.
-	placed atomic.Pointer[placement]
 	// pulse counts loads and commits for the web page.
 	pulse pulse.Tables
+	// placed is read through placement.
+	placed placement
 	// inflight are loads of FEs, which are admitted until Stop begins, requests the HTTP
 	// requests under way.
 	inflight, requests inflight.Counter

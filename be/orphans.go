@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"dorisgo/internal/orphan"
 	"dorisgo/load"
@@ -26,10 +25,8 @@ type orphans struct {
 	forgotten atomic.Pointer[[]*fepb.IDRange]
 	names     atomic.Pointer[map[int64]partitionName]
 
-	// These belong to the goroutine of noteNames.
-	index     uint64
-	unwritten bool
-	failed    time.Time
+	// This belongs to the goroutine of noteNames.
+	namesState
 }
 
 // List returns those that have rowsets, in the order of their ids.
@@ -82,7 +79,7 @@ func (o *orphans) erased() []int64 {
 		return nil
 	}
 	placed := map[int64]bool{}
-	for _, r := range o.n.assigned() {
+	for _, r := range o.n.placement().all() {
 		placed[r.PartitionID] = true
 	}
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(placed)), func(id int64) bool { return !o.n.Engine.Dropped(id) })

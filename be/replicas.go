@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage/replica"
@@ -86,68 +85,54 @@ func replicaStates(list []replica.Info) []*fepb.ReplicaState {
 	return out
 }
 
-// placement has the replicas that the catalog places here while it has some tables.
-type placement struct {
-	tables   []*meta.Table
-	byTablet map[int64]replica.Info
-}
-
-// assigned returns the ids of the replicas that the catalog places here, by tablet. The caller must not change the map.
-func (n *Node) assigned() map[int64]replica.Info { return n.placement().byTablet }
-
-func (n *Node) placement() *placement {
-	tables := n.Catalog.Tables()
-	if known := n.placed.Load(); known != nil && slices.Equal(known.tables, tables) {
-		return known
-	}
-	mine := map[int64]replica.Info{}
-	n.eachReplica(func(p *meta.Partition, t *meta.Tablet, r meta.Replica) {
-		mine[t.ID] = replica.Info{PartitionID: p.ID, TabletID: t.ID, ReplicaID: r.ID}
-	})
-	now := &placement{tables, mine}
-	n.placed.Store(now)
-	return now
-}
-
 // replicaWatch spares a periodic task the replicas that have not changed since its last run.
 type replicaWatch struct {
 	// done is set by the task once it has dealt with all that the last look returned.
 	done bool
 	mark int64
-	// All replicas were last visited at this time, with this placement.
+	// placed is the mark of the placement.
+	placed int
+	// checked is when all replicas were last visited.
 	checked time.Time
-	placed  *placement
 }
 
-// look returns the stored replicas that the task has to visit, and whether it has to visit all.
-func (w *replicaWatch) look(n *Node, also []int64) (stored []replica.Info, all bool) {
-	placed := n.placement()
-	all = !w.done || placed != w.placed || time.Since(w.checked) >= checkAllEvery
+// look returns the stored replicas that the task has to visit, the tablets that the catalog has changed, and whether it has to visit all.
+func (w *replicaWatch) look(n *Node, also []int64) (stored []replica.Info, moved []int64, all bool) {
+	moved, next, known := n.placement().since(w.placed)
+	all = !w.done || !known || time.Since(w.checked) >= checkAllEvery
 	if all {
-		w.mark, w.checked, w.placed = 0, time.Now(), placed
+		w.mark, w.checked = 0, time.Now()
 	}
-	stored, w.mark = n.Engine.ChangedReplicas(w.mark, also)
-	w.done = false
-	return stored, all
+	stored, w.mark = n.Engine.ChangedReplicas(w.mark, slices.Concat(also, moved))
+	w.done, w.placed = false, next
+	return stored, moved, all
 }
 
 // toReport are the replicas that may be due for a report. They include those that storage does not know because they
 // never got a row: without them their table has no size. Their Through is 0, so they vouch for no version.
 func (n *Node) toReport(reports *replicaReports) []replica.Info {
-	stored, all := reports.watch.look(n, reports.waiting)
-	mine := reports.watch.placed.byTablet
-	// One that is being restored has a hole and is not in the catalog, which is therefore read first.
-	stored = slices.DeleteFunc(stored, func(r replica.Info) bool {
-		return r.Hole != 0 && r.Versions == 0 && mine[r.TabletID].TabletID == 0
-	})
-	if !all {
-		return stored
+	stored, moved, all := reports.watch.look(n, reports.waiting)
+	unwritten := map[int64]replica.Info{}
+	if all {
+		unwritten = n.placed.all()
 	}
-	unwritten := maps.Clone(mine)
+	for _, id := range moved {
+		if r := n.placed.of(id); r.TabletID != 0 {
+			unwritten[id] = r
+		}
+	}
 	for _, r := range stored {
 		delete(unwritten, r.TabletID)
 	}
-	return slices.AppendSeq(stored, maps.Values(unwritten))
+	// One that is being restored has a hole, and is not in the catalog.
+	stored = slices.DeleteFunc(stored, func(r replica.Info) bool {
+		return r.Hole != 0 && r.Versions == 0 && n.placed.of(r.TabletID).TabletID == 0
+	})
+	// Storage was read before these changes of the catalog, so their tablets wait for the next report.
+	late, _, known := n.placed.since(reports.watch.placed)
+	return slices.DeleteFunc(slices.AppendSeq(stored, maps.Values(unwritten)), func(r replica.Info) bool {
+		return !known || slices.Contains(late, r.TabletID)
+	})
 }
 
 // removeGone removes replicas that were dropped from the catalog. What the copy
@@ -160,12 +145,11 @@ func (n *Node) removeGoneSince(ctx context.Context, watch *replicaWatch) error {
 	if _, loaded := n.Catalog.Index(); !loaded {
 		return nil
 	}
-	stored, _ := watch.look(n, nil)
-	mine := watch.placed.byTablet
+	stored, _, _ := watch.look(n, nil)
 	byID := map[int64]replica.Info{}
 	var ask []replica.Info
 	for _, r := range stored {
-		if r.ReplicaID != 0 && mine[r.TabletID].ReplicaID != r.ReplicaID && len(ask) < replicasPerReport {
+		if r.ReplicaID != 0 && n.placed.of(r.TabletID).ReplicaID != r.ReplicaID && len(ask) < replicasPerReport {
 			ask = append(ask, r)
 			byID[r.ReplicaID] = r
 		}
@@ -189,19 +173,4 @@ func (n *Node) removeGoneSince(ctx context.Context, watch *replicaWatch) error {
 		n.log.Info("a dropped replica was moved to the trash", "tablet_id", r.TabletID, "replica_id", id)
 	}
 	return nil
-}
-
-// eachReplica visits the replicas that the catalog places here.
-func (n *Node) eachReplica(visit func(*meta.Partition, *meta.Tablet, meta.Replica)) {
-	for _, t := range n.Catalog.Tables() {
-		for _, p := range t.AllPartitions() {
-			for _, tablet := range p.Tablets {
-				for _, r := range tablet.Replicas {
-					if r.BackendID == n.ID {
-						visit(p, tablet, r)
-					}
-				}
-			}
-		}
-	}
 }

@@ -309,7 +309,8 @@ func (n *Node) wire(members *member.Members) {
 	n.fitness = n.newFitness()
 	n.checker = tabletsched.NewChecker(tabletsched.CheckConfig{Node: n.Raft, Orders: n.Backends, Router: &n.router, Logger: n.log, Hours: hours})
 	n.sched = tabletsched.New(tabletsched.Config{
-		Node: n.Raft, Orders: n.Backends, Cloned: n.txns.Cloned, Logger: n.log, Limits: cfg.Scheduler, Beats: n.Reports.LastBeats, Router: &n.router, Every: cfg.PollEvery,
+		Node: n.Raft, Orders: n.Backends, Cloned: n.txns.Cloned, Logger: n.log, Limits: cfg.Scheduler, Beats: n.Reports.LastBeats, Report: n.Reports.Replica,
+		Router: &n.router, Every: cfg.PollEvery,
 	})
 	n.changer = &changer{node: n.Raft, leader: peer.NewLeader(cfg.Pool, nil), leaderAddr: members.LeaderAddr, self: n.registration()}
 	n.changer.leader.Find = members.Addrs

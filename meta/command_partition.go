@@ -150,7 +150,7 @@ func (s *State) eraseDropped(t *Table, wallMs int64, which func(*DroppedPartitio
 func (s *State) erasePartition(id, wallMs int64) {
 	s.noteErasure(id)
 	s.book.DropPartition(id, wallMs, placement{s})
-	delete(s.places, id)
+	s.unplace(id)
 }
 
 func (d *DroppedPartition) trace() *DroppedPartition {

@@ -24,33 +24,26 @@ type replicaAt struct {
 	replica   Replica
 }
 
-// tabletAt finds a tablet of a table, live or recycled. It walks all tables:
-// changes of replicas are rare.
+// tabletAt finds a tablet of a table, live or recycled. In a copy of the State it walks all partitions.
 func (s *State) tabletAt(tabletID int64) (at replicaAt, ok bool) {
-	find := func(t *Table) bool {
-		for _, p := range t.AllPartitions() {
-			if i := slices.IndexFunc(p.Tablets, func(x *Tablet) bool { return x.ID == tabletID }); i >= 0 {
-				at.table, at.partition, at.tablet = t, p, p.Tablets[i]
-				return true
+	place := s.places[s.tablets[tabletID]]
+	if s.tablets == nil {
+		for _, p := range s.places {
+			if _, has := p.holders[tabletID]; has {
+				place = p
 			}
 		}
-		return false
 	}
-	for _, t := range s.tables {
-		if find(t) {
-			return at, true
-		}
+	if place == nil {
+		return at, false
 	}
-	for _, r := range s.recycled {
-		if !r.Erased && find(r.Table) {
-			at.recycled = true
-			return at, true
-		}
-	}
-	return replicaAt{}, false
+	at.table, at.partition = s.PartitionTable(place.of.ID), place.of
+	at.recycled = s.tables[place.tableID] == nil
+	at.tablet = place.of.Tablets[slices.IndexFunc(place.of.Tablets, func(t *Tablet) bool { return t.ID == tabletID })]
+	return at, true
 }
 
-// FindTablet walks the partitions and temporary partitions of all tables; the tablet is nil if none has it.
+// FindTablet looks among the partitions and temporary partitions of all tables; the tablet is nil if none has it.
 func (s *State) FindTablet(id int64) (*Table, *Partition, *Tablet) {
 	at, ok := s.tabletAt(id)
 	if !ok || at.recycled || !slices.Contains(at.table.Partitions, at.partition) && !slices.Contains(at.table.Temporary, at.partition) {

@@ -263,7 +263,7 @@ func (t *Table) Covers(b *Bounds) bool {
 	return false
 }
 
-// MaxTablets bounds the tablets of a table, which travels to backends whole at each change.
+// MaxTablets bounds the tablets of a table, which travels whole to a backend that starts.
 const MaxTablets = 1 << 17
 
 // WithPartitions is the table with more partitions. It refuses names and bounds that are taken.

@@ -29,13 +29,15 @@ type State struct {
 	// overwritten are the tables, live or in the recycle bin, that have Overwrites.
 	overwritten map[int64]bool
 
-	dbs       map[int64]*Database
-	dbNames   map[string]int64
-	tables    map[int64]*Table
-	names     map[tableName]int64
-	views     map[tableName]*Table
-	recycled  map[int64]*RecycledTable
-	places    map[int64]*partitionPlace
+	dbs      map[int64]*Database
+	dbNames  map[string]int64
+	tables   map[int64]*Table
+	names    map[tableName]int64
+	views    map[tableName]*Table
+	recycled map[int64]*RecycledTable
+	places   map[int64]*partitionPlace
+	// tablets has the partition of each tablet in places. It is nil in a copy.
+	tablets   map[int64]int64
 	backends  map[int64]*Backend
 	frontends map[string]*Frontend
 	users     map[string]*User
@@ -90,7 +92,7 @@ func New() *State {
 		frontends: map[string]*Frontend{}, users: map[string]*User{}, roles: systemRoles(), vars: map[string]string{}, config: map[string]string{},
 		views: map[tableName]*Table{}, found: map[int64][]uint64{}, answers: newAnswers(), requests: map[string]*requests{}, book: txn.NewBook(),
 		routineLoads: map[int64]*RoutineLoad{}, resources: map[string]*Resource{}, policies: map[string]*StoragePolicy{},
-		droppedResources: map[string]*Resource{}, erasures: map[string][]int64{},
+		droppedResources: map[string]*Resource{}, erasures: map[string][]int64{}, tablets: map[int64]int64{},
 	}
 	s.readLimits()
 	return s
@@ -157,6 +159,17 @@ func (s *State) RecycledTables() []*RecycledTable {
 	return sortedBy(maps.Values(s.recycled), func(r *RecycledTable) int64 { return r.Table.ID })
 }
 
+// KeptTables are all that have tablets, also those in the recycle bin, in no order.
+func (s *State) KeptTables() []*Table {
+	all := slices.AppendSeq(make([]*Table, 0, len(s.tables)+len(s.recycled)), maps.Values(s.tables))
+	for _, r := range s.recycled {
+		if !r.Erased {
+			all = append(all, r.Table)
+		}
+	}
+	return all
+}
+
 // Partition is a partition, live or recycled; nil if it is gone for good.
 func (s *State) Partition(id int64) *Partition {
 	if p := s.places[id]; p != nil {
@@ -194,8 +207,7 @@ func (s *State) givenOut(id int64) bool {
 	return id >= firstID && id < s.nextID && !s.ForgottenID(id)
 }
 
-// ReplicaID is the replica of a tablet on a BE, 0 if there is none. It walks all
-// tables.
+// ReplicaID is the replica of a tablet on a BE, 0 if there is none.
 func (s *State) ReplicaID(tabletID, backendID int64) int64 {
 	at, _ := s.replicaOf(tabletID, backendID)
 	return at.replica.ID

@@ -150,7 +150,10 @@ func (s *State) Lacks(partitionID, tabletID, backendID, version int64) bool {
 	return s.book.Lacks(partitionID, tabletID, backendID, version)
 }
 
-// AnyMissing reports whether a replica on a live backend lacks a committed version. It walks all partitions.
+// HasMissing reports whether any replica of a partition lacks a committed version.
+func (s *State) HasMissing(partitionID int64) bool { return s.book.HasMissing(partitionID) }
+
+// AnyMissing reports whether a replica on a live backend lacks a committed version.
 func (s *State) AnyMissing() bool { return s.book.AnyMissing(s.IsAlive) }
 
 // PublishLogBytes estimates the memory of all publish logs.
@@ -261,9 +264,10 @@ func (s *State) place(t *Table) {
 		if s.Partition(p.ID) == p {
 			continue
 		}
+		s.unplace(p.ID)
 		pp := &partitionPlace{tableID: t.ID, of: p, holders: make(map[int64][]int64, len(p.Tablets)), ids: map[tabletBackend]int64{}}
 		for _, tablet := range p.Tablets {
-			pp.holders[tablet.ID] = nil
+			pp.holders[tablet.ID], s.tablets[tablet.ID] = nil, p.ID
 			for _, r := range tablet.Replicas {
 				pp.ids[tabletBackend{tablet.ID, r.BackendID}] = r.ID
 				if r.Cloning {
@@ -277,6 +281,15 @@ func (s *State) place(t *Table) {
 			}
 		}
 		s.places[p.ID] = pp
+	}
+}
+
+func (s *State) unplace(partitionID int64) {
+	if p := s.Partition(partitionID); p != nil {
+		for _, tablet := range p.Tablets {
+			delete(s.tablets, tablet.ID)
+		}
+		delete(s.places, partitionID)
 	}
 }
 

@@ -287,7 +287,7 @@ func (m *Manager) Lead(ctx context.Context, term uint64) {
 	wg.Go(func() { m.tick(ctx) })
 	wg.Go(func() { m.watchUnanswered(ctx) })
 	ticks := time.Tick(m.cfg.Tick)
-	var catalog uint64
+	var catalog catalogSeen
 	reports := newReports(m)
 	for {
 		m.startPublishers(ctx, term, reports, &wg)
@@ -318,20 +318,44 @@ func (m *Manager) Registered(backendID int64) {
 	}
 }
 
-// rescanAfterDDL has every publisher look at all partitions once the catalog changed: a
+// catalogSeen is the catalog that the publishers have been told of.
+type catalogSeen struct {
+	index, epoch uint64
+	reconciling  bool
+	tables       meta.Tracker
+}
+
+// rescanAfterDDL has the publishers look at the partitions that have changed: a
 // BE that had no replica of one may have one now, and has to publish what was
 // committed before.
-func (m *Manager) rescanAfterDDL(seen *uint64) {
-	var now uint64
-	m.cfg.Node.View(func(s *meta.State) { now = s.CatalogIndex() })
-	if now == *seen {
+func (m *Manager) rescanAfterDDL(seen *catalogSeen) {
+	var tables []*meta.Table
+	changed, all := false, false
+	m.cfg.Node.View(func(s *meta.State) {
+		changed = s.CatalogIndex() != seen.index
+		if !changed {
+			return
+		}
+		all = seen.reconciling || seen.epoch != s.MetaEpoch() // reconciling changes a partition's versions, but not the partition
+		seen.index, seen.epoch = s.CatalogIndex(), s.MetaEpoch()
+		tables, seen.reconciling = s.KeptTables(), len(s.Reconciling()) > 0
+	})
+	if !changed {
 		return
 	}
-	*seen = now
+	var parts []*meta.Partition
+	seen.tables.Update(tables, func(old, now *meta.Table) {
+		_, added := meta.ChangedPartitions(old, now)
+		parts = append(parts, added...)
+	})
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, p := range m.publishers {
-		p.rescan()
+		if all {
+			p.rescan()
+		} else {
+			p.changed(parts)
+		}
 	}
 }
 

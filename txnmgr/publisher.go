@@ -17,6 +17,8 @@ import (
 const (
 	// maxOrders is how many orders to one BE may be under way before only rounds follow.
 	maxOrders = 256
+	// maxIdle is how many partitions with nothing to publish are visited under one lock of the state.
+	maxIdle = 2048
 	// orderTime bounds an order. The BE finishes the version that it has begun, and a later
 	// order finds it published.
 	orderTime = 30 * time.Second
@@ -50,6 +52,8 @@ type publisher struct {
 	// all asks for a scan of every partition: at the start and in each new
 	// incarnation of the BE.
 	all bool
+	// review asks for a look at the reports that wait, and for the removal of what is kept about partitions that are gone.
+	review bool
 	// busy are the partitions of orders that are under way, which underWay counts, and
 	// those that pause after a failure.
 	busy     map[int64]bool
@@ -112,6 +116,17 @@ func (p *publisher) dirty(parts []txn.PartitionCommit) {
 func (p *publisher) rescan() {
 	p.mu.Lock()
 	p.all = true
+	p.mu.Unlock()
+	p.signal()
+}
+
+// changed notes a change of the catalog, with the partitions that it has made or changed.
+func (p *publisher) changed(parts []*meta.Partition) {
+	p.mu.Lock()
+	p.review = true
+	for _, part := range parts {
+		p.todo[part.ID] = true
+	}
 	p.mu.Unlock()
 	p.signal()
 }
@@ -196,17 +211,20 @@ func (p *publisher) newOrder(s *meta.State, l *incarnation) *order {
 func (p *publisher) next() (round *order, others []*order) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.all && len(p.todo) == 0 {
+	if p.all {
+		p.scanAll()
+	}
+	if !p.review && len(p.todo) == 0 {
 		return nil, nil
 	}
 	p.m.cfg.Node.View(func(s *meta.State) {
 		if s.Backend(p.backendID) == nil {
-			p.all = false
+			p.review = false
 			clear(p.todo)
 			return
 		}
-		if p.all {
-			others = p.scanAll(s)
+		if p.review {
+			others = p.reviewWaiting(s)
 		}
 		p.todoPeak = max(p.todoPeak, len(p.todo))
 		round, others = p.collect(s, others)
@@ -219,19 +237,21 @@ func (p *publisher) next() (round *order, others []*order) {
 	return round, others
 }
 
-// scanAll takes up every partition, and the reports that wait: their partition may be gone.
-// p.mu is held.
-func (p *publisher) scanAll(s *meta.State) []*order {
-	p.all = false
-	tables := s.Tables(0)
-	for _, r := range s.RecycledTables() {
-		tables = append(tables, r.Table)
-	}
+// scanAll takes up every partition. p.mu is held.
+func (p *publisher) scanAll() {
+	p.all, p.review = false, true
+	var tables []*meta.Table
+	p.m.cfg.Node.View(func(s *meta.State) { tables = s.KeptTables() })
 	for _, t := range tables {
 		for _, part := range t.AllPartitions() {
 			p.todo[part.ID] = true
 		}
 	}
+}
+
+// reviewWaiting takes up the reports that wait: their partition may be gone. p.mu is held.
+func (p *publisher) reviewWaiting(s *meta.State) []*order {
+	p.review = false
 	maps.DeleteFunc(p.apart, func(id int64, _ time.Duration) bool { return s.Partition(id) == nil })
 	maps.DeleteFunc(p.owed, func(id int64, d debt) bool { return s.Partition(id) == nil || p.through[id] >= d.version })
 	if len(p.partly) == 0 {
@@ -244,7 +264,7 @@ func (p *publisher) scanAll(s *meta.State) []*order {
 
 // collect makes the orders for the partitions that are not busy. p.mu is held.
 func (p *publisher) collect(s *meta.State, others []*order) (round *order, _ []*order) {
-	shared := map[span]*order{}
+	shared, idle := map[span]*order{}, 0
 	var o *order
 	defer func() {
 		if o != nil {
@@ -257,6 +277,10 @@ func (p *publisher) collect(s *meta.State, others []*order) (round *order, _ []*
 		if p.busy[id] || apart && full {
 			continue
 		}
+		if idle == maxIdle {
+			p.signal()
+			break
+		}
 		if o == nil {
 			o = p.spareOrder(s)
 		}
@@ -265,6 +289,7 @@ func (p *publisher) collect(s *meta.State, others []*order) (round *order, _ []*
 		switch small := !apart && !o.large; {
 		case o.Empty():
 			delete(p.todo, id)
+			idle++
 			continue
 		case small && round == nil:
 			round, o = o, nil
@@ -335,7 +360,7 @@ func (p *publisher) finish(o *order) {
 		retry.Sleep(o.incarnation, pause)
 		p.mu.Lock()
 		for _, id := range o.again {
-			p.partly[id], p.all = true, true
+			p.partly[id], p.review = true, true
 		}
 	}
 	p.free(o, err == nil)
@@ -355,7 +380,7 @@ func (p *publisher) free(o *order, done bool) {
 			p.apart[partition] = 0
 		}
 	}
-	if p.all || len(p.todo) > 0 {
+	if p.all || p.review || len(p.todo) > 0 {
 		p.signal()
 	}
 }

@@ -86,6 +86,11 @@ func (c *Catalog) Apply(ev *fepb.CatalogEvent) error {
 	for _, t := range tables {
 		c.sharePartitions(t)
 	}
+	changed, err := decodeAll(ev.ChangedTables, c.changedTable)
+	if err != nil {
+		return fmt.Errorf("cannot read a change of a table: %w", err)
+	}
+	tables = append(tables, changed...)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if ev.Snapshot {
@@ -150,7 +155,16 @@ func (c *Catalog) sharePartitions(t *meta.Table) {
 	}
 }
 
-func decodeAll[T any](raw [][]byte, decode func([]byte) (T, error)) ([]T, error) {
+func (c *Catalog) changedTable(change *fepb.TableChange) (*meta.Table, error) {
+	rest, err := meta.DecodeTable(change.Table)
+	if err != nil {
+		return nil, err
+	}
+	old, _ := c.TableByID(rest.ID)
+	return meta.TableChange{Table: rest, Base: change.Base, Partitions: change.Partitions, Dropped: change.Dropped}.On(old)
+}
+
+func decodeAll[R, T any](raw []R, decode func(R) (T, error)) ([]T, error) {
 	out := make([]T, 0, len(raw))
 	for _, p := range raw {
 		v, err := decode(p)

@@ -43,7 +43,7 @@ func (c *Catalog) watch(ctx context.Context, fe fepb.FrontendClient, backendID i
 	defer cancel()
 	from, _ := c.Index()
 	stream, err := peer.Taken(ctx, idleTimeout, func(ctx context.Context) (fepb.Frontend_WatchCatalogClient, error) {
-		return fe.WatchCatalog(ctx, &fepb.WatchCatalogRequest{BackendId: backendID, From: from})
+		return fe.WatchCatalog(ctx, &fepb.WatchCatalogRequest{BackendId: backendID, From: from, TakesChanges: true})
 	})
 	if err != nil {
 		return err

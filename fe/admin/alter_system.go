@@ -58,10 +58,11 @@ func (s *request) alterSystem(st *ddl.AlterSystem) (meta.Command, error) {
 
 // losses says what is gone with a backend that is given up.
 func (s *request) losses(be *meta.Backend) (lost []string) {
+	st := meta.CopyOf(s.Catalog)
+	for _, t := range st.OnlyOn(be.ID) {
+		lost = append(lost, fmt.Sprintf("rows of table %s.%s: no other backend has all of its tablets", st.Database(t.DBID).Name, t.Name))
+	}
 	s.Catalog.View(func(st *meta.State) {
-		for _, t := range st.OnlyOn(be.ID) {
-			lost = append(lost, fmt.Sprintf("rows of table %s.%s: no other backend has all of its tablets", st.Database(t.DBID).Name, t.Name))
-		}
 		for _, g := range st.Groups(be.ID) {
 			if db := st.Database(g.DBID); db != nil && st.LostWithWAL(g, be.ID) {
 				lost = append(lost, fmt.Sprintf("the rows of group %s of table %s.%s, which are in this backend's write-ahead log", g.Label, db.Name, st.GroupTable(g.TableID).Name))
@@ -81,7 +82,7 @@ func (s *request) refuseDrop(be *meta.Backend) error {
 	var dispensable bool
 	if be != nil {
 		lost = s.losses(be)
-		s.Catalog.View(func(st *meta.State) { dispensable = st.Dispensable(be) })
+		dispensable = meta.CopyOf(s.Catalog).Dispensable(be)
 	}
 	if more := len(lost) - namedLosses; more > 0 {
 		lost = append(lost[:namedLosses], fmt.Sprintf("%d more tables or groups", more))

@@ -84,11 +84,10 @@ func (j *Jobs) plan(ctx context.Context, job *meta.BackupJob) (*restoration, err
 	if err != nil {
 		return nil, err
 	}
-	j.Node.View(func(st *meta.State) {
-		p.level = st.FeatureLevel()
-		p.findExisting(st, job)
-		err = p.place(st, job.DB, j.Router.Health())
-	})
+	st := meta.CopyOf(j.Node)
+	p.level = st.FeatureLevel()
+	p.findExisting(st, job)
+	err = p.place(st, job.DB, j.Router.Health())
 	if err == nil && j.Beats != nil {
 		err = p.checkRoom(j.Beats())
 	}

@@ -78,7 +78,11 @@ func (g *Guard) Reserve(ctx context.Context, c meta.Command) (done func(), err e
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	var more growth
-	g.View(func(st *meta.State) { more = estimate(st) })
+	if weighsTable(c) {
+		more = estimate(meta.CopyOf(viewer(g.View)))
+	} else {
+		g.View(func(st *meta.State) { more = estimate(st) })
+	}
 	if err := g.check(more, share.User(ctx)); err != nil {
 		return nil, err
 	}
@@ -92,6 +96,21 @@ func (g *Guard) Reserve(ctx context.Context, c meta.Command) (done func(), err e
 		delete(g.proposed, &more)
 	}, nil
 }
+
+// weighsTable reports whether the estimate of a command visits all tablets of a table, for which no commit should wait.
+func weighsTable(c meta.Command) bool {
+	switch c := c.(type) {
+	case *meta.Statement:
+		return weighsTable(c.Command)
+	case *meta.AlterTable, *meta.AlterTableProps, *meta.CommitRestore:
+		return true
+	}
+	return false
+}
+
+type viewer func(func(*meta.State))
+
+func (v viewer) View(f func(*meta.State)) { v(f) }
 
 func (g *Guard) check(more growth, user string) error {
 	limit, p := g.measure()
@@ -164,19 +183,19 @@ func (g *Guard) grant(more growth, user string, byDB map[int64]weight, limit int
 
 // withRows counts the replicas of the partitions that have had rows. Loads change that number, but not the catalog.
 func (g *Guard) withRows() (replicas int64) {
-	g.View(func(st *meta.State) {
-		for object := range g.weights {
-			t, ok := object.(*meta.Table)
-			if !ok {
-				continue
-			}
+	for object := range g.weights {
+		t, ok := object.(*meta.Table)
+		if !ok {
+			continue
+		}
+		g.View(func(st *meta.State) {
 			for _, p := range t.AllPartitions() {
 				if v, _ := st.PartitionVersion(p.ID); v.Committed > txn.FirstVersion {
 					replicas += int64(len(p.Tablets)) * int64(t.Props.ReplicationNum)
 				}
 			}
-		}
-	})
+		})
+	}
 	return replicas
 }
 

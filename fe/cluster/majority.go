@@ -93,18 +93,17 @@ func (f *Facts) awaitedFrontends(id string) (host string, down []string) {
 }
 
 func (f *Facts) awaitedBackends(id int64, up func(*meta.Backend) bool) (host string, awaited []string) {
-	f.Catalog.View(func(st *meta.State) {
-		if b := st.Backend(id); b != nil {
-			host = b.Host
-		}
-		for _, t := range st.Tables(0) {
-			for _, p := range t.AllPartitions() {
-				for _, tablet := range p.Tablets {
-					awaited = append(awaited, awaitedReplicas(st, p.ID, tablet, id, up)...)
-				}
+	st := meta.CopyOf(f.Catalog)
+	if b := st.Backend(id); b != nil {
+		host = b.Host
+	}
+	for _, t := range st.Tables(0) {
+		for _, p := range t.AllPartitions() {
+			for _, tablet := range p.Tablets {
+				awaited = append(awaited, awaitedReplicas(st, p.ID, tablet, id, up)...)
 			}
 		}
-	})
+	}
 	return host, awaited
 }
 

@@ -66,7 +66,9 @@ func (m *Maker) Place(t *meta.Table, parts []*meta.Partition, buckets int) error
 // doing so after midnight.
 func (m *Maker) nodesFor(copies int) (nodes []placement.Node, _ error) {
 	var backends []*meta.Backend
-	m.View(func(st *meta.State) { nodes, backends = m.census.Nodes(st), st.Backends() })
+	var tables []*meta.Table
+	m.View(func(st *meta.State) { backends, tables = st.Backends(), st.Tables(0) })
+	nodes = m.census.Nodes(backends, tables)
 	if fit := slices.DeleteFunc(slices.Clone(nodes), func(n placement.Node) bool { return m.unfit(n.ID) }); len(fit) >= copies {
 		return fit, nil
 	}
@@ -105,7 +107,7 @@ func (m *Maker) CheckNew(num int32) error {
 // CheckRaise refuses a replication_num that the present backends cannot give.
 func (m *Maker) CheckRaise(num int32) error {
 	n := 0
-	m.View(func(st *meta.State) { n = len(placement.Nodes(st)) })
+	m.View(func(st *meta.State) { n = len(inService(st)) })
 	return checkReplicas(num, n)
 }
 
@@ -113,7 +115,7 @@ func (m *Maker) CheckRaise(num int32) error {
 // would never end, and they take no loads meanwhile.
 func (m *Maker) CheckDecommission(leaving ...*meta.Backend) (err error) {
 	m.View(func(st *meta.State) {
-		left := slices.DeleteFunc(placement.Nodes(st), func(n placement.Node) bool {
+		left := slices.DeleteFunc(inService(st), func(n *meta.Backend) bool {
 			return slices.ContainsFunc(leaving, func(b *meta.Backend) bool { return n.ID == b.ID })
 		})
 		for _, t := range st.Tables(0) {
@@ -125,6 +127,10 @@ func (m *Maker) CheckDecommission(leaving ...*meta.Backend) (err error) {
 		}
 	})
 	return err
+}
+
+func inService(st *meta.State) []*meta.Backend {
+	return slices.DeleteFunc(st.Backends(), func(b *meta.Backend) bool { return !b.InService() })
 }
 
 // checkReplicas refuses more replicas than there are backends that can take

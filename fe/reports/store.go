@@ -121,14 +121,7 @@ func (s *Store) NoteReplicas(backendID int64, states ...*fepb.ReplicaState) {
 // as are left, so that a report costs the same however many there are.
 func (s *Store) sweep() {
 	var tables []*meta.Table
-	s.node.View(func(st *meta.State) {
-		tables = append(tables, st.Tables(0)...)
-		for _, t := range st.RecycledTables() {
-			if !t.Erased {
-				tables = append(tables, t.Table)
-			}
-		}
-	})
+	s.node.View(func(st *meta.State) { tables = st.KeptTables() })
 	live := map[replicaKey]int64{}
 	for _, t := range tables {
 		for _, p := range t.AllPartitions() {

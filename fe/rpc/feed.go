@@ -11,8 +11,8 @@ import (
 	"dorisgo/rpc/fepb"
 )
 
-// feed is the catalog as BEs get it: each object is encoded once for all of them,
-// outside the state's lock, and has the log index by which it had changed. It is safe
+// feed is the catalog as BEs get it: objects are encoded
+// outside the state's lock, and each has the log index by which it had changed. It is safe
 // for concurrent use; its zero value is ready.
 type feed struct {
 	mu sync.Mutex
@@ -46,9 +46,14 @@ type object struct {
 	index uint64
 	// from is the state's own object, which is replaced by each change, and nil once it is
 	// gone.
-	from    any
+	from any
+	// encoded is nil for a table until a BE needs all of it.
 	encoded []byte
 }
+
+// sentTables has, by id, the states of tables that one stream has sent. The next change of such a table leaves out
+// the partitions that are the same. It is nil for a BE that needs whole tables.
+type sentTables map[int64]*meta.Table
 
 // maxDropped is how many dropped objects are remembered. A BE that misses more changes
 // gets a snapshot.
@@ -63,7 +68,7 @@ func (f *feed) keep(view func(func(*meta.State))) error {
 
 // since is what changed after index, nil if nothing did. It is the whole catalog if index
 // is 0 or what changed is not known any more.
-func (f *feed) since(index uint64, view func(func(*meta.State))) (*fepb.CatalogEvent, error) {
+func (f *feed) since(index uint64, sent sentTables, view func(func(*meta.State))) (*fepb.CatalogEvent, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err := f.follow(view); err != nil {
@@ -74,25 +79,53 @@ func (f *feed) since(index uint64, view func(func(*meta.State))) (*fepb.CatalogE
 		return nil, nil
 	}
 	ev := &fepb.CatalogEvent{Index: f.index, Snapshot: snapshot, Globals: map[string]string{}}
+	if snapshot {
+		clear(sent)
+	}
 	for k, o := range f.objects {
 		if !snapshot && o.index <= index {
 			continue
 		}
-		if o.from != nil {
+		switch t, isTable := o.from.(*meta.Table); {
+		case isTable:
+			if err := sent.add(ev, t, o); err != nil {
+				return nil, err
+			}
+		case o.from != nil:
 			k.add(ev, o.encoded)
-		} else if !snapshot {
+		case !snapshot:
 			k.drop(ev)
+			if k.kind == aTable {
+				delete(sent, k.id)
+			}
 		}
 	}
 	return ev, nil
+}
+
+func (sent sentTables) add(ev *fepb.CatalogEvent, t *meta.Table, o *object) (err error) {
+	old := sent[t.ID]
+	if sent != nil {
+		sent[t.ID] = t
+	}
+	if old != nil {
+		c := t.ChangeSince(old)
+		rest, err := meta.EncodeTable(c.Table)
+		ev.ChangedTables = append(ev.ChangedTables, &fepb.TableChange{Table: rest, Base: c.Base, Partitions: c.Partitions, Dropped: c.Dropped})
+		return err
+	}
+	if o.encoded == nil {
+		o.encoded, err = meta.EncodeTable(t)
+	}
+	ev.Tables = append(ev.Tables, o.encoded)
+	return err
 }
 
 func (k *objectKey) add(ev *fepb.CatalogEvent, encoded []byte) {
 	switch k.kind {
 	case aDatabase:
 		ev.Databases = append(ev.Databases, encoded)
-	case aTable:
-		ev.Tables = append(ev.Tables, encoded)
+	case aTable: // see sentTables.add
 	case aBackend:
 		ev.Backends = append(ev.Backends, encoded)
 	case aUser:
@@ -150,7 +183,6 @@ func (f *feed) follow(view func(func(*meta.State))) error {
 	next := map[objectKey]*object{}
 	err := cmp.Or(
 		gather(f, next, index, dbs, func(d *meta.Database) objectKey { return objectKey{kind: aDatabase, id: d.ID} }, meta.EncodeDatabase),
-		gather(f, next, index, tables, func(t *meta.Table) objectKey { return objectKey{kind: aTable, id: t.ID} }, meta.EncodeTable),
 		gather(f, next, index, backends, func(b *meta.Backend) objectKey { return objectKey{kind: aBackend, id: b.ID} }, meta.EncodeBackend),
 		gather(f, next, index, users, func(u *meta.User) objectKey { return objectKey{kind: aUser, name: u.Name} }, meta.EncodeUser),
 		gather(f, next, index, roles, func(r *meta.Role) objectKey { return objectKey{kind: aRole, name: r.Name} }, meta.EncodeRole),
@@ -159,6 +191,7 @@ func (f *feed) follow(view func(func(*meta.State))) error {
 	if err != nil {
 		return err
 	}
+	f.gatherTables(next, index, tables)
 	for name, value := range globals {
 		f.note(next, objectKey{kind: aGlobal, name: name}, index, value, []byte(value))
 	}
@@ -186,6 +219,28 @@ func gather[T any](f *feed, next map[objectKey]*object, index uint64, now []*T, 
 		f.note(next, k, index, o, b)
 	}
 	return nil
+}
+
+// gatherTables is gather without the encoding, which would cost as much as the whole table at each change.
+func (f *feed) gatherTables(next map[objectKey]*object, index uint64, tables []*meta.Table) {
+	for _, t := range tables {
+		k := objectKey{kind: aTable, id: t.ID}
+		old := cmp.Or(f.objects[k], &object{})
+		switch was, _ := old.from.(*meta.Table); {
+		case was == t:
+			next[k] = old
+		case was != nil && was.ModIndex == t.ModIndex && sameTable(was, t):
+			next[k] = &object{index: old.index, from: t, encoded: old.encoded}
+		default:
+			next[k] = &object{index: index, from: t}
+		}
+	}
+}
+
+func sameTable(a, b *meta.Table) bool {
+	x, errA := meta.EncodeTable(a)
+	y, errB := meta.EncodeTable(b)
+	return errA == nil && errB == nil && bytes.Equal(x, y)
 }
 
 // note keeps an object. After a snapshot of the log all of them are others and most have

@@ -17,9 +17,13 @@ func (s *Server) WatchCatalog(r *fepb.WatchCatalogRequest, stream fepb.Frontend_
 	}
 	ticks := time.Tick(time.Second)
 	at := r.From
+	var sent sentTables
+	if r.TakesChanges {
+		sent = sentTables{}
+	}
 	for first := true; ; first = false {
 		changed := s.node.CatalogChanged()
-		ev, err := s.feed.since(at, s.node.View)
+		ev, err := s.feed.since(at, sent, s.node.View)
 		if err != nil {
 			return s.fail(err)
 		}

@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -49,7 +50,7 @@ func (e *events) Send(ev *fepb.CatalogEvent) error {
 // watch opens a stream; ended gives its error.
 func watch(ctx context.Context, s *Server) (ch chan *fepb.CatalogEvent, ended chan error) {
 	ch, ended = make(chan *fepb.CatalogEvent), make(chan error, 1)
-	go func() { ended <- s.WatchCatalog(&fepb.WatchCatalogRequest{}, &events{ctx: ctx, ch: ch}) }()
+	go func() { ended <- s.WatchCatalog(&fepb.WatchCatalogRequest{TakesChanges: true}, &events{ctx: ctx, ch: ch}) }()
 	return ch, ended
 }
 
@@ -250,7 +251,7 @@ func TestTheCopyContinuesElsewhere(t *testing.T) {
 	index := n.AppliedIndex()
 	apply := func(f *feed, c *catalog.Catalog, from uint64) *fepb.CatalogEvent {
 		t.Helper()
-		ev, err := f.since(from, n.View)
+		ev, err := f.since(from, nil, n.View)
 		if err == nil && ev != nil {
 			err = c.Apply(ev)
 		}
@@ -280,7 +281,9 @@ func TestTheCopyContinuesElsewhere(t *testing.T) {
 	}
 	// The state of a frontend that installs a snapshot of the log has other objects.
 	for _, o := range second.objects {
-		if o.from != nil {
+		if t, isTable := o.from.(*meta.Table); isTable {
+			o.from = new(*t)
+		} else if o.from != nil {
 			o.from = o
 		}
 	}
@@ -295,5 +298,41 @@ func TestTheCopyContinuesElsewhere(t *testing.T) {
 	n.do(&meta.SetGlobalVar{Name: "v0", Value: "2"})
 	if ev := apply(&second, c, at); !ev.Snapshot || len(second.objects) > 20 {
 		t.Errorf("%d objects are remembered after too many drops; %v", len(second.objects), ev)
+	}
+}
+
+// A backend of 0.7.0 takes no changes, and gets the whole table.
+func TestANewPartitionTravelsAlone(t *testing.T) {
+	for _, sent := range []sentTables{nil, {}} {
+		n, f, c := newNode(t), &feed{}, catalog.New()
+		be := n.do(&meta.RegisterBackend{UUID: "u", Host: "h"}).ID
+		n.do(&meta.CreateDatabase{Name: "d0"})
+		days := table("t0", be)
+		day := func(i int) *meta.Partition {
+			p := *days.Partitions[0]
+			p.Name, p.Lower.Key, p.Upper.Key = fmt.Sprint("p", i), fmt.Sprintf("%05d", i), fmt.Sprintf("%05d", i+1)
+			return &p
+		}
+		days.Partitioning, days.Partitions = meta.Partitioning{Kind: meta.ByRange, Columns: []int{0}}, []*meta.Partition{day(0)}
+		for i := range 500 {
+			days.Partitions = append(days.Partitions, day(2+i))
+		}
+		id := n.do(&meta.CreateTable{DB: "d0", Table: days}).ID
+		for i, command := range []meta.Command{
+			&meta.SetGlobalVar{Name: "v0", Value: "1"},
+			&meta.AddPartitions{TableID: id, Partitions: []*meta.Partition{day(1)}},
+			&meta.DropPartitions{TableID: id, Names: []string{"p7"}},
+			&meta.DropPartitions{TableID: id, Names: []string{"p9"}, Force: true},
+		} {
+			n.do(command)
+			at, _ := c.Index()
+			ev, err := f.since(at, sent, n.View)
+			if err := cmp.Or(err, c.Apply(ev)); err != nil {
+				t.Fatal(err)
+			}
+			if diff, small := compare(n, c), proto.Size(ev) < 1000; diff != "" || small != (sent != nil && i > 0) {
+				t.Errorf("%s takes %d bytes: %s", meta.CommandName(command), proto.Size(ev), diff)
+			}
+		}
 	}
 }

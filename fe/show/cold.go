@@ -51,24 +51,23 @@ func showStoragePolicies(_ context.Context, s *request, _ *ddl.Show) (*Result, e
 
 func showPolicyUsing(_ context.Context, s *request, stmt *ddl.Show) (_ *Result, err error) {
 	r := &Result{Columns: []string{"PolicyName", "Database", "Table", "Partitions"}}
-	s.Catalog.View(func(st *meta.State) {
-		if stmt.Name != "" {
-			_, err = st.StoragePolicy(stmt.Name)
+	st := meta.CopyOf(s.Catalog)
+	if stmt.Name != "" {
+		_, err = st.StoragePolicy(stmt.Name)
+	}
+	for _, t := range st.Tables(0) {
+		using := map[string][]string{t.Props.StoragePolicy: nil}
+		for _, p := range t.Partitions {
+			using[t.PolicyOf(p)] = append(using[t.PolicyOf(p)], p.Name)
 		}
-		for _, t := range st.Tables(0) {
-			using := map[string][]string{t.Props.StoragePolicy: nil}
-			for _, p := range t.Partitions {
-				using[t.PolicyOf(p)] = append(using[t.PolicyOf(p)], p.Name)
+		for _, policy := range slices.Sorted(maps.Keys(using)) {
+			if len(using[policy]) == len(t.Partitions) {
+				using[policy] = []string{"ALL"}
 			}
-			for _, policy := range slices.Sorted(maps.Keys(using)) {
-				if len(using[policy]) == len(t.Partitions) {
-					using[policy] = []string{"ALL"}
-				}
-				if policy != "" && (stmt.Name == "" || stmt.Name == policy) {
-					r.Rows = append(r.Rows, []string{policy, st.Database(t.DBID).Name, t.Name, strings.Join(using[policy], ",")})
-				}
+			if policy != "" && (stmt.Name == "" || stmt.Name == policy) {
+				r.Rows = append(r.Rows, []string{policy, st.Database(t.DBID).Name, t.Name, strings.Join(using[policy], ",")})
 			}
 		}
-	})
+	}
 	return r, err
 }

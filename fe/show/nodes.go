@@ -102,8 +102,8 @@ func showBackends(ctx context.Context, s *request, _ *ddl.Show) (*Result, error)
 		"Alive", "SystemDecommissioned", "TabletNum", "DataUsedCapacity", "TrashUsedCapacity", "AvailCapacity", "TotalCapacity", "UsedPct", "MaxDiskUsedPct",
 		"RemoteUsedCapacity", "Tag", "ErrMsg", "Version", "Status", "HeartbeatFailureCounter", "NodeRole", "CpuCores", "Memory", "LiveSince", "RunningTasks", "Zone", "Machine"}}
 	beats := s.Cluster.Reports.Beats()
-	stored := s.storedOn(meta.CopyOf(s.Catalog))
 	unreached := s.unreached(ctx)
+	stored := s.storedOn()
 	s.Catalog.View(func(st *meta.State) {
 		for _, b := range st.Backends() {
 			beat, alive := result.Null, b.Alive && !unreached[b.ID]
@@ -116,7 +116,7 @@ func showBackends(ctx context.Context, s *request, _ *ddl.Show) (*Result, error)
 				err = strings.TrimSpace(fmt.Sprintf("%s %d storage roots are out of service", err, told.FailedRoots))
 			}
 			if b.Decommissioned {
-				err = strings.TrimSpace(fmt.Sprintf("%s still has %d replicas and %d unfinished WALs", err, st.ReplicasOn(b.ID), st.GroupCount(b.ID)))
+				err = strings.TrimSpace(fmt.Sprintf("%s still has %d replicas and %d unfinished WALs", err, stored[b.ID].replicas, st.GroupCount(b.ID)))
 			}
 			used, avail, total, percent := "", "", "", ""
 			if told.TotalBytes > 0 {
@@ -150,6 +150,8 @@ func showBackends(ctx context.Context, s *request, _ *ddl.Show) (*Result, error)
 
 // stored is what a backend holds, in use and in the recycle bin. tablets leaves out those of dropped tables.
 type stored struct {
+	// replicas includes those of dropped tables.
+	replicas       int
 	tablets        int
 	live, recycled reportedSize
 	coldBytes      int64
@@ -161,7 +163,10 @@ type reportedSize struct {
 }
 
 // storedOn adds up what the backends have reported of their replicas.
-func (s *request) storedOn(st *meta.State) map[int64]stored {
+func (s *request) storedOn() map[int64]stored {
+	var tables []*meta.Table
+	var recycled []*meta.RecycledTable
+	s.Catalog.View(func(st *meta.State) { tables, recycled = st.Tables(0), st.RecycledTables() })
 	all := map[int64]stored{}
 	add := func(t *meta.Table, p *meta.Partition, dropped bool) {
 		inBin := dropped || slices.ContainsFunc(t.Dropped, func(d *meta.DroppedPartition) bool { return d.Partition == p })
@@ -172,6 +177,7 @@ func (s *request) storedOn(st *meta.State) map[int64]stored {
 				if inBin {
 					size = &on.recycled
 				}
+				on.replicas++
 				if !dropped {
 					on.tablets++
 				}
@@ -182,12 +188,12 @@ func (s *request) storedOn(st *meta.State) map[int64]stored {
 			}
 		}
 	}
-	for _, t := range st.Tables(0) {
+	for _, t := range tables {
 		for _, p := range t.AllPartitions() {
 			add(t, p, false)
 		}
 	}
-	for _, r := range st.RecycledTables() {
+	for _, r := range recycled {
 		if !r.Erased {
 			for _, p := range r.Table.AllPartitions() {
 				add(r.Table, p, true)

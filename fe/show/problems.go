@@ -83,10 +83,9 @@ func (s *Server) Problems() []Problem {
 // problems quotes only messages that the user may see, and none if that is nil.
 func (s *Server) problems(user *access.User) (list []Problem) {
 	beats := s.Cluster.Reports.Beats()
-	list = damagedTablets(meta.CopyOf(s.Catalog))
+	st := meta.CopyOf(s.Catalog)
+	list = slices.Concat(damagedTablets(st), invisibleCommits(st, time.Now()), unreconciledTables(st), forgottenRows(st, beats), s.lateHistories(st, time.Now()))
 	s.Catalog.View(func(st *meta.State) {
-		list = slices.Concat(list, invisibleCommits(st, time.Now()), unreconciledTables(st), forgottenRows(st, beats))
-		list = append(list, s.lateHistories(st, time.Now())...)
 		for _, b := range st.Backends() {
 			list = append(list, backendFailures(st, b, beats[b.ID].Findings.GetFailures())...)
 		}

@@ -52,8 +52,7 @@ func recycleBin(st *meta.State) (bin []recycled) {
 }
 
 func showRecycleBin(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
-	var bin []recycled
-	s.Catalog.View(func(st *meta.State) { bin = recycleBin(st) })
+	bin := recycleBin(meta.CopyOf(s.Catalog))
 	r := &Result{like: 1, Columns: []string{"Type", "Name", "DbId", "TableId", "PartitionId", "DropTime", "DataSize", "RemoteDataSize", "RowCount", "WaitingWALs"}}
 	for _, e := range bin {
 		reported := s.Cluster.Reports.Size(e.parts...)

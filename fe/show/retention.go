@@ -29,28 +29,26 @@ func (s *Server) reportRetention(now time.Time) (problems, notices []Problem) {
 	if zone, err := s.Catalog.Zone(); err == nil {
 		now = now.In(zone)
 	}
-	s.Catalog.View(func(st *meta.State) {
-		r, tables := &retentionReport{st: st, now: now}, st.Tables(0)
-		if text := doubt.String(); text != "" && st.HasRetention() {
-			r.add(doubt.NeedsOperator(), Problem{
-				Kind: problemRetention, What: text,
-				Cure: fmt.Sprintf("the leader's clock shows %s. If that is wrong, correct the clock. If it is right, run ADMIN CONFIRM CLOCK", now.Format("2006-01-02 15:04 MST")),
-			})
+	st := meta.CopyOf(s.Catalog)
+	r, tables := &retentionReport{st: st, now: now}, st.Tables(0)
+	if text := doubt.String(); text != "" && st.HasRetention() {
+		r.add(doubt.NeedsOperator(), Problem{
+			Kind: problemRetention, What: text,
+			Cure: fmt.Sprintf("the leader's clock shows %s. If that is wrong, correct the clock. If it is right, run ADMIN CONFIRM CLOCK", now.Format("2006-01-02 15:04 MST")),
+		})
+	}
+	r.checkRounds(tables, s.Retention, !limits.KeepPartitions)
+	for _, t := range tables {
+		r.checkBudget(t, limits.MaxAutoPartitions)
+		r.checkExcess(t, s.Retention.Status(t.ID).Excess)
+		r.checkBin(t, t)
+		for _, h := range t.Histories {
+			dated := *t
+			dated.Partitions, dated.Props.Dynamic = nil, meta.Dynamic{TTL: h.TTL, Zone: t.Props.Dynamic.Zone, PeriodZone: t.Props.Dynamic.PeriodZone}
+			r.checkBin(st.Table(h.TableID), &dated)
 		}
-		r.checkRounds(tables, s.Retention, !limits.KeepPartitions)
-		for _, t := range tables {
-			r.checkBudget(t, limits.MaxAutoPartitions)
-			r.checkExcess(t, s.Retention.Status(t.ID).Excess)
-			r.checkBin(t, t)
-			for _, h := range t.Histories {
-				dated := *t
-				dated.Partitions, dated.Props.Dynamic = nil, meta.Dynamic{TTL: h.TTL, Zone: t.Props.Dynamic.Zone, PeriodZone: t.Props.Dynamic.PeriodZone}
-				r.checkBin(st.Table(h.TableID), &dated)
-			}
-		}
-		problems, notices = r.problems, r.notices
-	})
-	return problems, notices
+	}
+	return r.problems, r.notices
 }
 
 func (r *retentionReport) add(urgent bool, p Problem) {

@@ -127,18 +127,18 @@ func (s *request) partitionsOf(st *ddl.Show, missing string) (*meta.Table, []par
 	return t, s.statesOf(parts), nil
 }
 
-// statesOf are partitions at one moment.
+// statesOf are some partitions, each at one moment. Commits go on between them.
 func (s *Server) statesOf(parts []*meta.Partition) (out []partitionState) {
-	s.Catalog.View(func(st *meta.State) {
-		for _, p := range parts {
-			state := partitionState{Partition: p}
+	for _, p := range parts {
+		state := partitionState{Partition: p}
+		s.Catalog.View(func(st *meta.State) {
 			state.version, _ = st.PartitionVersion(p.ID)
 			for _, tablet := range p.Tablets {
 				state.tablets = append(state.tablets, tabletState{tablet, s.replicaStates(st, p, tablet, state.version.Committed)})
 			}
-			out = append(out, state)
-		}
-	})
+		})
+		out = append(out, state)
+	}
 	return out
 }
 

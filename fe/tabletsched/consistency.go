@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -208,23 +209,20 @@ type comparison struct {
 
 func (c *Checker) plan(tabletID int64) (*comparison, error) {
 	k := &comparison{tablet: tabletID, damage: map[int64]error{}}
-	st := meta.CopyOf(c.cfg.Node)
-	for _, t := range st.Tables(0) {
-		for _, p := range t.Partitions {
-			for _, tablet := range p.Tablets {
-				if tablet.ID != tabletID {
-					continue
-				}
-				v, _ := st.PartitionVersion(p.ID)
-				k.partition, k.version, k.all = p.ID, v.Visible, len(tablet.Replicas)
-				for _, r := range tablet.Replicas {
-					if b := st.Backend(r.BackendID); c.cfg.Router.Health().MayRunJob(b) && !r.Cloning && st.GapFree(p.ID, tabletID, b.ID) >= v.Visible {
-						k.replicas, k.backends = append(k.replicas, r), append(k.backends, b)
-					}
-				}
+	health := c.cfg.Router.Health()
+	c.cfg.Node.View(func(st *meta.State) {
+		t, p, tablet := st.FindTablet(tabletID)
+		if tablet == nil || !slices.Contains(t.Partitions, p) {
+			return
+		}
+		v, _ := st.PartitionVersion(p.ID)
+		k.partition, k.version, k.all = p.ID, v.Visible, len(tablet.Replicas)
+		for _, r := range tablet.Replicas {
+			if b := st.Backend(r.BackendID); health.MayRunJob(b) && !r.Cloning && st.GapFree(p.ID, tabletID, b.ID) >= v.Visible {
+				k.replicas, k.backends = append(k.replicas, r), append(k.backends, b)
 			}
 		}
-	}
+	})
 	if k.all == 0 {
 		return nil, doriserr.New(doriserr.Conflict, "Unknown tablet: %d", tabletID)
 	}

@@ -2,7 +2,7 @@
 // leader: it has replicas cloned that lack versions, adds replicas where too few
 // are left, drops those that are too many, empties backends that are
 // decommissioned, spreads replicas over zones and machines, moves them to backends
-// that have few, and keeps equal buckets of colocated tables together.
+// that have less than their share, and keeps equal buckets of colocated tables together.
 //
 // It decides nothing about data. A replica is added and dropped by a command
 // that the log may refuse, and a clone counts only as far as the BE

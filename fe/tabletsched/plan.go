@@ -10,6 +10,7 @@ import (
 	"dorisgo/meta/placement"
 	"dorisgo/meta/txn"
 	"dorisgo/router"
+	"dorisgo/rpc/fepb"
 )
 
 // Limits bound what is done at a time.
@@ -46,6 +47,8 @@ func DefaultLimits() Limits {
 type Input struct {
 	Limits Limits
 	Beats  map[int64]reports.Beat
+	// Report is the newest report of a replica. If it is nil, all tablets count as empty.
+	Report func(backendID, tabletID, replicaID int64) (*fepb.ReplicaState, bool)
 	// Suspects are the last choice as sources, and broken ones get no clones.
 	Suspects router.Suspects
 	// Busy are the replicas that are being cloned, by id, with where from and
@@ -70,6 +73,8 @@ type Input struct {
 	DownSeen, EmptySeen map[int64]int64
 	// OutageSeen is when a zone was last seen without a live backend. Make brings it up to date too.
 	OutageSeen map[string]int64
+	// Memory may be nil. Make brings it up to date.
+	Memory *Memory
 }
 
 // Hole is the first version that a replica lacks, and when that was first seen.
@@ -135,6 +140,14 @@ type planner struct {
 	writers map[int64]bool
 	// moving counts tablets with a replica more than they need.
 	moving int
+	// moves are those of them that wait for a clone, and leaving is the next Memory.leaving.
+	moves   []move
+	leaving map[int64]int64
+	// least is leastCrowding, by the number of replicas.
+	least map[int]placement.Crowding
+	// visited counts the tablets that were looked at one by one. awaitsSizes says that balancing has to be planned again.
+	visited     int
+	awaitsSizes bool
 	// seen are the replicas with holes, down the backends that are not alive, bare
 	// those that are decommissioned and have nothing.
 	seen       map[int64]Hole
@@ -149,6 +162,8 @@ func Make(s *meta.State, in *Input) Plan { return makePlan(s, in).out }
 func makePlan(s *meta.State, in *Input) *planner {
 	p := &planner{s: s, in: in, count: map[int64]int{}, to: map[int64]int{}, from: map[int64]int{}, seen: map[int64]Hole{}, down: map[int64]int64{}, bare: map[int64]int64{}}
 	p.alone, p.writers = map[int64]bool{}, map[int64]bool{}
+	p.leaving, p.least = map[int64]int64{}, map[int]placement.Crowding{}
+	p.recall()
 	p.sited, in.OutageSeen = s.HasSites(), outages(s, in)
 	maps.Copy(p.writers, in.Writers)
 	for _, t := range s.UndecidedTxns() {
@@ -168,30 +183,23 @@ func makePlan(s *meta.State, in *Input) *planner {
 	p.colocation, p.overwritten = colocationOf(s), overwritten(tables)
 	// Followers come last, to see what is planned for their guides.
 	slices.SortStableFunc(tables, func(a, b *meta.Table) int { return bools(p.follows(a), p.follows(b)) })
-	for _, t := range tables {
-		for _, part := range t.AllPartitions() {
-			for _, tablet := range part.Tablets {
-				for _, r := range tablet.Replicas {
-					p.count[r.BackendID] += p.weight(tablet)
-				}
-			}
-		}
-	}
 	var tasks []*task
-	addTasks := func(t *meta.Table, moves bool) {
-		for _, part := range t.AllPartitions() {
-			for _, tablet := range part.Tablets {
-				tasks = append(tasks, p.newTask(t, part, tablet, moves))
-			}
-		}
-	}
 	for _, t := range tables {
-		addTasks(t, true)
+		for _, part := range t.AllPartitions() {
+			found, weight := p.survey(t, part), p.weight(part.Tablets[0])
+			for _, sh := range found.shares {
+				p.count[sh.backend] += weight * int(sh.replicas)
+			}
+			tasks = p.addTasks(tasks, t, found, true)
+		}
 	}
 	inUse := tasks
 	for _, r := range s.RecycledTables() {
-		if !r.Erased {
-			addTasks(r.Table, s.TendsRecycled())
+		if r.Erased {
+			continue
+		}
+		for _, part := range r.Table.AllPartitions() {
+			tasks = p.addTasks(tasks, r.Table, p.survey(r.Table, part), s.TendsRecycled())
 		}
 	}
 	for _, t := range p.order(tasks) {
@@ -202,13 +210,25 @@ func makePlan(s *meta.State, in *Input) *planner {
 		p.spread(inUse)
 	}
 	if p.out.Unhealthy == 0 && len(p.out.Adds) == 0 && len(p.out.Drops) == 0 && !in.Limits.DisableBalance && s.MovesAwaitLoads() {
-		for _, backends := range p.peers() {
-			p.balance(tables, backends)
-		}
+		p.awaitsSizes = !p.balance(tables)
 	}
 	p.empty()
+	in.Memory.leaving = p.leaving
 	in.HoleSeen, in.DownSeen, in.EmptySeen = p.seen, p.down, p.bare
 	return p
+}
+
+// addTasks adds those tablets of a partition that may need a step.
+func (p *planner) addTasks(tasks []*task, t *meta.Table, found *survey, moves bool) []*task {
+	tablets := found.irregular
+	if p.s.HasMissing(found.part.ID) || p.guides[found.part.Tablets[0].ID] != nil {
+		tablets = found.part.Tablets
+	}
+	for _, tablet := range tablets {
+		tasks = append(tasks, p.newTask(t, found.part, tablet, moves))
+	}
+	p.visited += len(tablets)
+	return tasks
 }
 
 // since is when something was first seen.
@@ -260,6 +280,9 @@ func (p *planner) tablet(t *task) {
 	if t.unhealthy {
 		p.out.Unhealthy++
 	}
+	if from := p.in.Memory.leaving[tablet.ID]; from != 0 && len(replicas) > want {
+		p.leaving[tablet.ID] = from
+	}
 	if p.in.Limits.DisableRepair {
 		return
 	}
@@ -282,7 +305,9 @@ func (p *planner) tablet(t *task) {
 	case len(replicas) > want:
 		if !p.dropUseless(tablet, replicas) && cloning > 0 {
 			// A move may wait long for loads. Others are planned as if it were over.
-			p.count[p.surplus(tablet, replicas).BackendID] -= p.weight(tablet)
+			from := p.surplus(tablet, replicas).BackendID
+			p.count[from] -= p.weight(tablet)
+			p.moves = append(p.moves, move{t.part, tablet, from})
 		}
 	case good == want:
 		p.follow(tablet, replicas)
@@ -346,14 +371,14 @@ func (p *planner) drop(tablet *meta.Tablet, r *replicaView) {
 }
 
 // surplus is the replica that a tablet can best do without, and no clone: that of a backend that
-// is gone or dead first, then a misplaced one, then one that is not complete, then one away from its guide, then that of the
-// backend with most replicas.
+// is gone or dead first, then a misplaced one, then one that is not complete, then one away from its guide,
+// then the one that balancing meant to move, then that of the backend with most replicas.
 func (p *planner) surplus(tablet *meta.Tablet, replicas []replicaView) *replicaView {
 	order, home := slices.Clone(replicas), p.home(tablet)
-	misplaced := p.misplacedFirst(home, replicas)
+	misplaced, leaving := p.misplacedFirst(home, replicas), p.leaving[tablet.ID]
 	slices.SortStableFunc(order, func(a, b replicaView) int {
 		return cmp.Or(bools(a.Cloning, b.Cloning), bools(b.gone, a.gone), bools(a.alive, b.alive), misplaced(a, b), bools(a.complete, b.complete),
-			bools(slices.Contains(home, a.BackendID), slices.Contains(home, b.BackendID)),
+			bools(slices.Contains(home, a.BackendID), slices.Contains(home, b.BackendID)), bools(b.BackendID == leaving, a.BackendID == leaving),
 			cmp.Compare(p.count[b.BackendID], p.count[a.BackendID]), cmp.Compare(b.ID, a.ID))
 	})
 	return &order[0]
@@ -386,7 +411,7 @@ const emptyDelayMs = 5000
 // nor loads that are not decided, nor orphans.
 func (p *planner) empty() {
 	for _, b := range p.s.Backends() {
-		if !b.Decommissioned || p.s.ReplicasOn(b.ID) > 0 || p.s.GroupCount(b.ID) > 0 || p.loads(b.ID) || len(p.in.Beats[b.ID].Findings.GetOrphans()) > 0 {
+		if !b.Decommissioned || p.count[b.ID] > 0 || p.s.ReplicasOn(b.ID) > 0 || p.s.GroupCount(b.ID) > 0 || p.loads(b.ID) || len(p.in.Beats[b.ID].Findings.GetOrphans()) > 0 {
 			continue
 		}
 		p.bare[b.ID] = since(p.in.EmptySeen, b.ID, p.in.NowMs)

@@ -17,6 +17,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/router"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
 )
 
 // cloneTimeout bounds one clone.
@@ -38,6 +39,8 @@ type Config struct {
 	Limits func() Limits
 	// Beats tell of the backends' disks; nil if nothing is known.
 	Beats func() map[int64]reports.Beat
+	// Report is Input.Report.
+	Report func(backendID, tabletID, replicaID int64) (*fepb.ReplicaState, bool)
 	// Router knows the suspects; nil if there are none.
 	Router *router.Router
 	// Every is the pause between two polls, 1 s by default.
@@ -62,16 +65,19 @@ type Scheduler struct {
 	stats          Stats
 	wake           chan struct{}
 	// calm is what the last plan was made of, if it had nothing to do or to wait for. seen is
-	// the index of the log at the last poll, unhealthy is from the last plan, and served is Input.Served. All belong to Lead.
+	// the index of the log at the last poll, unhealthy is from the last plan, and served and memory are those of Input. All belong to Lead.
 	calm      *basis
 	seen      uint64
 	unhealthy int
 	served    map[int64]int
+	memory    *Memory
 }
 
 // basis is all that a plan depends on while every replica on a live backend is complete.
 type basis struct {
-	catalog  uint64
+	catalog uint64
+	// period is that of the sizes, if they matter.
+	period   int64
 	limits   Limits
 	backends []backendBasis
 	outages  []string
@@ -90,6 +96,9 @@ func basisOf(st *meta.State, in *Input) *basis {
 		return nil
 	}
 	b := &basis{catalog: st.CatalogIndex(), limits: in.Limits, outages: slices.Sorted(maps.Keys(in.OutageSeen))}
+	if in.Report != nil && !in.Limits.DisableBalance && len(st.Backends()) > 1 {
+		b.period = in.NowMs / surveyMs
+	}
 	for _, be := range st.Backends() {
 		if be.Decommissioned {
 			return nil
@@ -122,7 +131,7 @@ func (s *Scheduler) plan(node meta.Viewer, in *Input) Plan {
 	p := makePlan(st, in)
 	s.calm, s.unhealthy = nil, p.out.Unhealthy
 	// The copy may be newer than the basis.
-	if now != nil && p.moving == 0 && len(p.seen) == 0 && reflect.DeepEqual(p.out, Plan{Unhealthy: s.unhealthy}) && !st.AnyMissing() {
+	if now != nil && !p.awaitsSizes && p.moving == 0 && len(p.seen) == 0 && reflect.DeepEqual(p.out, Plan{Unhealthy: s.unhealthy}) && !st.AnyMissing() {
 		s.calm = basisOf(st, in)
 	}
 	return p.out
@@ -237,6 +246,8 @@ func (s *Scheduler) Lead(ctx context.Context, term uint64) {
 	s.mu.Lock()
 	s.holes, s.down, s.bare, s.outages, s.calm = nil, nil, nil, nil, nil
 	s.mu.Unlock()
+	s.memory = &Memory{}
+	defer func() { s.memory = nil }()
 	ticks := time.Tick(s.cfg.Every)
 	for {
 		s.schedule(ctx, term, &wg)
@@ -252,6 +263,7 @@ func (s *Scheduler) Lead(ctx context.Context, term uint64) {
 // schedule plans and takes the steps; clones continue in goroutines of wg.
 func (s *Scheduler) schedule(ctx context.Context, term uint64, wg *sync.WaitGroup) {
 	in := &Input{Limits: s.cfg.Limits(), Beats: s.cfg.Beats(), Suspects: s.cfg.Router.Pinged(), Rest: map[int64]bool{}, Tries: map[int64]int{}, FailedMs: map[int64]int64{}}
+	in.Report, in.Memory = s.cfg.Report, s.memory
 	now := time.Now()
 	s.mu.Lock()
 	in.Busy, in.NowMs = maps.Clone(s.busy), now.Sub(s.start).Milliseconds()

@@ -78,14 +78,6 @@ func moveCost(set []placement.Node, i int, to *meta.Backend) placement.Crowding 
 
 // spread moves replicas of healthy tablets to where they are less crowded. It shares the bounds of balancing.
 func (p *planner) spread(tasks []*task) {
-	var backends []*meta.Backend
-	var nodes []placement.Node
-	for _, b := range p.s.Backends() {
-		if b.InService() {
-			backends, nodes = append(backends, b), append(nodes, placement.NodeOf(b))
-		}
-	}
-	least := map[int]placement.Crowding{} // by the number of replicas
 	for _, t := range tasks {
 		n := t.want()
 		if p.moving >= p.in.Limits.MaxBalancing {
@@ -94,13 +86,24 @@ func (p *planner) spread(tasks []*task) {
 		if t.good != n || len(t.replicas) != n || p.weight(t.tablet) == 0 {
 			continue
 		}
-		if _, known := least[n]; !known {
-			least[n] = placement.CrowdingOf(placement.Widest(nodes, n))
-		}
-		if set := staying(t.replicas); placement.CrowdingOf(set) > least[n] {
-			p.widen(t, set, backends)
+		if set := staying(t.replicas); placement.CrowdingOf(set) > p.leastCrowding(n) {
+			p.widen(t, set, p.in.Memory.backends)
 		}
 	}
+}
+
+// leastCrowding is the best that the backends in service allow a tablet with n replicas.
+func (p *planner) leastCrowding(n int) placement.Crowding {
+	if _, known := p.least[n]; !known {
+		var nodes []placement.Node
+		for _, b := range p.in.Memory.backends {
+			if b.InService() {
+				nodes = append(nodes, placement.NodeOf(b))
+			}
+		}
+		p.least[n] = placement.CrowdingOf(placement.Widest(nodes, n))
+	}
+	return p.least[n]
 }
 
 // widen plans the move that lowers a tablet's crowding most, if there is one.

@@ -77,7 +77,7 @@ func TestOldTabletsSpread(t *testing.T) {
 		{"a a b b c c", 3, "abc", "[6 6 6 6 6 6]"},
 		{"a a b b c c", 2, "ab ac bc", "[4 4 4 4 4 4]"},
 		{"a a b b c c", 1, "a b c", "[2 2 2 2 2 2]"},
-		{"a a a b b b c c c", 5, "aabbc aabcc abbcc", "[6 6 6 6 7 7 7 7 8]"},
+		{"a a a b b b c c c", 5, "aabbc aabcc abbcc", "[6 6 6 7 7 7 7 7 7]"},
 		{"c c c c a b", 3, "abc", "[3 3 3 3 12 12]"},
 		{"c c c c a b", 5, "abccc", "[9 9 9 9 12 12]"},
 		{"a a a b b b", 3, "aab abb", "[6 6 6 6 6 6]"},

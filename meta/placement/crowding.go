@@ -37,7 +37,7 @@ func CrowdingOf(set []Node) (c Crowding) {
 func Widest(nodes []Node, n int) (set []Node) {
 	var chosen []*Node
 	for range min(n, len(nodes)) {
-		next := pick(nodes, chosen)
+		next := pick(nodes, chosen, nil)
 		chosen, set = append(chosen, next), append(set, *next)
 	}
 	return set

@@ -18,59 +18,59 @@ type Node struct {
 }
 
 // Nodes are the backends of a state that may take replicas, by id: those that
-// are alive and not decommissioned. It walks all tables.
-func Nodes(st *meta.State) []Node { return new(Census).Nodes(st) }
+// are alive and not decommissioned. It walks all tablets.
+func Nodes(st *meta.State) []Node { return new(Census).Nodes(st.Backends(), st.Tables(0)) }
 
-// Census remembers how many replicas of each table the backends have. It is safe for concurrent use.
+// Census remembers how many replicas the backends have. It is safe for concurrent use.
 type Census struct {
 	mu     sync.Mutex
-	tables map[*meta.Table]map[int64]*Node
+	tables meta.Tracker
+	shares map[int64]Node
 }
 
-// Nodes is like the function, but walks only the tables that have changed since the last call.
-func (c *Census) Nodes(st *meta.State) (out []Node) {
-	for _, b := range st.Backends() {
-		if b.InService() {
-			out = append(out, NodeOf(b))
-		}
-	}
+// Nodes is like the function, but walks only the partitions that have changed since the last call.
+func (c *Census) Nodes(backends []*meta.Backend, tables []*meta.Table) (out []Node) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	before := c.tables
-	c.tables = make(map[*meta.Table]map[int64]*Node, len(before))
-	for _, t := range st.Tables(0) {
-		shares := before[t]
-		if shares == nil {
-			shares = sharesOf(t)
-		}
-		c.tables[t] = shares
-		for i := range out {
-			if share := shares[out[i].ID]; share != nil {
-				out[i].Replicas += share.Replicas
-				out[i].Primaries += share.Primaries
-			}
+	if c.shares == nil {
+		c.shares = map[int64]Node{}
+	}
+	c.tables.Update(tables, func(old, now *meta.Table) {
+		gone, added := meta.ChangedPartitions(inUse(old), inUse(now))
+		c.add(gone, -1)
+		c.add(added, 1)
+	})
+	for _, b := range backends {
+		if b.InService() {
+			n := NodeOf(b)
+			n.Replicas, n.Primaries = c.shares[b.ID].Replicas, c.shares[b.ID].Primaries
+			out = append(out, n)
 		}
 	}
 	return out
 }
 
-// sharesOf counts a table's replicas by backend.
-func sharesOf(t *meta.Table) map[int64]*Node {
-	shares := map[int64]*Node{}
-	for _, p := range t.Partitions {
+// inUse leaves out the partitions that will soon go, or take the place of others.
+func inUse(t *meta.Table) *meta.Table {
+	if t == nil {
+		return nil
+	}
+	return &meta.Table{Partitions: t.Partitions}
+}
+
+func (c *Census) add(parts []*meta.Partition, n int) {
+	for _, p := range parts {
 		for _, tablet := range p.Tablets {
 			for i, r := range tablet.Replicas {
-				if shares[r.BackendID] == nil {
-					shares[r.BackendID] = &Node{}
-				}
-				shares[r.BackendID].Replicas++
+				share := c.shares[r.BackendID]
+				share.Replicas += n
 				if i == 0 {
-					shares[r.BackendID].Primaries++
+					share.Primaries += n
 				}
+				c.shares[r.BackendID] = share
 			}
 		}
 	}
-	return shares
 }
 
 // count adds to nodes what Spread or Beside chose.

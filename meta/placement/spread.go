@@ -24,23 +24,25 @@ func Choose(nodes []Node, guide *meta.Partition, buckets, n int) (places [][]int
 // than n.
 //
 // A tablet's replicas are in as many zones as possible, and then on as many machines. Among the backends that
-// this leaves, those with fewest replicas are taken first, and the one of them
+// this leaves, those with fewest replicas of this partition are taken first, then those with fewest of all,
+// and the one of them
 // that is primary of fewest tablets is the primary. nodes is left as it is.
 func Spread(nodes []Node, buckets, n int) [][]int64 {
 	if n > len(nodes) {
 		return nil
 	}
 	nodes = slices.Clone(nodes)
-	out := make([][]int64, buckets)
+	out, here := make([][]int64, buckets), map[int64]int{}
 	for b := range out {
 		var set []*Node
 		for range n {
-			next := pick(nodes, set)
+			next := pick(nodes, set, here)
 			set = append(set, next)
 		}
 		slices.SortStableFunc(set, func(x, y *Node) int { return cmp.Compare(x.Primaries, y.Primaries) })
 		for i, node := range set {
 			node.Replicas++
+			here[node.ID]++
 			if i == 0 {
 				node.Primaries++
 			}
@@ -66,7 +68,7 @@ func Beside(nodes []Node, other *meta.Partition, n int) [][]int64 {
 			}
 		}
 		for len(set) < n {
-			set = append(set, pick(nodes, set))
+			set = append(set, pick(nodes, set, nil))
 		}
 		for _, node := range set[:n] {
 			node.Replicas++
@@ -77,14 +79,14 @@ func Beside(nodes []Node, other *meta.Partition, n int) [][]int64 {
 }
 
 // pick is the node that suits a tablet best whose replicas are in set, nil if
-// there is none: the least crowded, then that with fewest replicas,
+// there is none: the least crowded, then that with fewest replicas here in the partition, then with fewest of all,
 // then the smallest id.
-func pick(nodes []Node, set []*Node) *Node {
+func pick(nodes []Node, set []*Node, here map[int64]int) *Node {
 	var best *Node
-	var bestRank [3]int64
+	var bestRank [4]int64
 	for i := range nodes {
 		n := &nodes[i]
-		rank := [3]int64{0, int64(n.Replicas), n.ID}
+		rank := [4]int64{0, int64(here[n.ID]), int64(n.Replicas), n.ID}
 		taken := false
 		for _, s := range set {
 			taken = taken || s.ID == n.ID

@@ -23,7 +23,7 @@ func TestSpread(t *testing.T) {
 		{"one replica", three, 4, 1, "[[1] [2] [3] [1]]"},
 		{"primaries rotate", three, 4, 3, "[[1 2 3] [2 3 1] [3 1 2] [1 2 3]]"},
 		{"two of three", three, 3, 2, "[[1 2] [3 1] [2 3]]"},
-		{"few replicas first", []Node{{ID: 1, Site: meta.Site{Machine: "a"}, Replicas: 9, Primaries: 9}, {ID: 2, Site: meta.Site{Machine: "b"}, Replicas: 7}, {ID: 3, Site: meta.Site{Machine: "c"}, Replicas: 8}}, 2, 1, "[[2] [2]]"},
+		{"few replicas first", []Node{{ID: 1, Site: meta.Site{Machine: "a"}, Replicas: 9, Primaries: 9}, {ID: 2, Site: meta.Site{Machine: "b"}, Replicas: 7}, {ID: 3, Site: meta.Site{Machine: "c"}, Replicas: 8}}, 2, 1, "[[2] [3]]"},
 		{"hosts before load", []Node{{ID: 1, Site: meta.Site{Machine: "a"}}, {ID: 2, Site: meta.Site{Machine: "a"}}, {ID: 3, Site: meta.Site{Machine: "b"}, Replicas: 100}}, 2, 2, "[[1 3] [2 3]]"},
 		{"one host", []Node{{ID: 1, Site: meta.Site{Machine: "a"}}, {ID: 2, Site: meta.Site{Machine: "a"}}, {ID: 3, Site: meta.Site{Machine: "a"}}}, 1, 3, "[[1 2 3]]"},
 		{"too few", three, 1, 4, "[]"},

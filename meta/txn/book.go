@@ -41,6 +41,8 @@ type Book struct {
 	// logged is the sum of their bytes.
 	logged int64
 	parts  map[int64]*partition
+	// lacking has those with missing versions, and until the next tick some that had them.
+	lacking map[*partition]struct{}
 	// unreconciled counts those that wait for Reconcile.
 	unreconciled int
 	// windows are by table, and have so many tokens in all.
@@ -134,7 +136,7 @@ func NewBook() *Book {
 		nextID: 1, txns: map[int64]*Txn{}, requests: map[[16]byte]int64{}, dbs: map[int64]*dbBook{},
 		undecided: map[int64]struct{}{}, committed: map[int64]struct{}{}, groups: map[int64]map[int64]struct{}{},
 		open: map[tableBackend][]int64{}, pins: map[int64]pin{}, parts: map[int64]*partition{}, leases: map[int64]struct{}{},
-		windows: map[int64]*window{}, inWAL: map[int64]map[int64]struct{}{}, drafts: map[int64]int64{},
+		windows: map[int64]*window{}, inWAL: map[int64]map[int64]struct{}{}, drafts: map[int64]int64{}, lacking: map[*partition]struct{}{},
 	}
 }
 

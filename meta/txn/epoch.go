@@ -134,9 +134,9 @@ func (b *Book) Reconcile(partitionID int64, complete map[int64][]int64, place Pl
 				jumped[h] = true
 				delete(p.missing, r)
 			case len(m) > 0:
-				p.missing[r] = m[:1:1] // stands for all through base
+				p.setMissing(r, m[:1:1]) // stands for all through base
 			default:
-				p.missing[r] = []int64{first}
+				p.setMissing(r, []int64{first})
 			}
 		}
 	}

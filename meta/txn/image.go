@@ -140,7 +140,7 @@ func FromImage(img *Image) (*Book, error) {
 func (b *Book) restorePartition(img *PartitionImage) error {
 	p := &partition{
 		visible: img.Visible, committed: img.Base + int64(len(img.Log)), visibleMs: img.VisibleMs, base: img.Base, reconciling: img.Reconciling, reconciledThrough: img.ReconciledThrough,
-		log: img.Log, holders: img.Holders, deletes: img.Deletes, durable: map[int64]int64{}, missing: map[replica][]int64{},
+		log: img.Log, holders: img.Holders, deletes: img.Deletes, durable: map[int64]int64{}, missing: map[replica][]int64{}, lacking: b.lacking,
 	}
 	if p.visible < p.base || p.visible > p.committed {
 		return fmt.Errorf("visible version %d is outside %d to %d", p.visible, p.base, p.committed)
@@ -155,7 +155,7 @@ func (b *Book) restorePartition(img *PartitionImage) error {
 		p.durable[d.BackendID] = d.Version
 	}
 	for _, m := range img.Missing {
-		p.missing[replica{m.TabletID, m.BackendID}] = m.Versions
+		p.setMissing(replica{m.TabletID, m.BackendID}, m.Versions)
 	}
 	b.parts[img.ID] = p
 	if p.reconciling > 0 {

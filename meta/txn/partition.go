@@ -30,6 +30,8 @@ type partition struct {
 	// there to base: a clone alone helps.
 	missing map[replica][]int64
 	deletes Deletes
+	// lacking is that of the Book.
+	lacking map[*partition]struct{}
 }
 
 type replica struct{ tablet, backend int64 }
@@ -56,7 +58,7 @@ func (b *Book) AddPartition(id int64, holders []int64) {
 	b.parts[id] = &partition{
 		visible: FirstVersion, committed: FirstVersion, base: FirstVersion,
 		holders: slices.Compact(slices.Sorted(slices.Values(holders))),
-		durable: map[int64]int64{}, missing: map[replica][]int64{},
+		durable: map[int64]int64{}, missing: map[replica][]int64{}, lacking: b.lacking,
 	}
 }
 
@@ -69,6 +71,7 @@ func (b *Book) DropPartition(id, wallMs int64, place Placement) {
 		return
 	}
 	delete(b.parts, id)
+	delete(b.lacking, p)
 	if p.reconciling > 0 {
 		b.unreconciled--
 	}
@@ -185,9 +188,15 @@ func (b *Book) Missing(partitionID, tabletID, backendID int64) int64 {
 	return 0
 }
 
+// HasMissing reports whether a replica of a partition lacks a committed version.
+func (b *Book) HasMissing(partitionID int64) bool {
+	p := b.parts[partitionID]
+	return p != nil && len(p.missing) > 0
+}
+
 // AnyMissing reports whether a replica on one of some backends lacks a committed version.
 func (b *Book) AnyMissing(on func(backend int64) bool) bool {
-	for _, p := range b.parts {
+	for p := range b.lacking {
 		for r := range p.missing {
 			if on(r.backend) {
 				return true
@@ -212,6 +221,10 @@ func (p *partition) gapFreeThrough(r replica, version int64) bool {
 	return len(m) == 0 || m[0] > version
 }
 
+func (p *partition) setMissing(r replica, versions []int64) {
+	p.missing[r], p.lacking[p] = versions, struct{}{}
+}
+
 func (p *partition) addMissing(r replica, version int64) {
 	m := p.missing[r]
 	i, found := slices.BinarySearch(m, version)
@@ -219,10 +232,10 @@ func (p *partition) addMissing(r replica, version int64) {
 		return
 	}
 	if i == len(m) {
-		p.missing[r] = append(m, version)
+		p.setMissing(r, append(m, version))
 		return
 	}
-	p.missing[r] = slices.Insert(slices.Clone(m), i, version)
+	p.setMissing(r, slices.Insert(slices.Clone(m), i, version))
 }
 
 // dropMissing removes the versions for which gone says so.
@@ -232,7 +245,7 @@ func (p *partition) dropMissing(r replica, gone func(version int64) bool) {
 		delete(p.missing, r)
 		return
 	}
-	p.missing[r] = m
+	p.setMissing(r, m)
 }
 
 // needsLogAfter is the version after which a holder needs the publish log; false if it needs a

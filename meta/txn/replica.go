@@ -30,7 +30,7 @@ func (b *Book) AddReplica(partitionID, tabletID, backendID int64) {
 	for v := p.base + 1; v <= p.committed; v++ {
 		m = append(m, v)
 	}
-	p.missing[replica{tabletID, backendID}] = m
+	p.setMissing(replica{tabletID, backendID}, m)
 }
 
 // Empty reports whether a partition never had a committed version.
@@ -152,6 +152,9 @@ func (b *Book) DropReplica(partitionID, tabletID, backendID int64, last bool, wa
 // that has the last complete replica of a tablet needs the log, however long it is:
 // there is no one to clone from.
 func (b *Book) TrimLagging(lim *Limits, alive func(backend int64) bool, place Placement) {
+	if len(b.pins) <= lim.PublishLogMax { // no log can be that long
+		return
+	}
 	for id, p := range b.parts {
 		if n := len(p.log); n > lim.PublishLogMax {
 			b.trimSlow(id, func(h int64) bool { return !alive(h) || n > 4*lim.PublishLogMax && p.durable[h] < p.visible }, place)

@@ -1,5 +1,7 @@
 package txn
 
+import "maps"
+
 // Tick adds the milliseconds that the leader of a term measured by its
 // monotonic clock since its last tick. Only leases expire before the ticks of a
 // term sum up to the grace period: a new leader has had no time to hear from
@@ -14,6 +16,7 @@ func (b *Book) Tick(deltaMs int64, term uint64, wallMs int64, lim *Limits) {
 	b.clock += deltaMs
 	b.termMs += deltaMs
 	b.expireLeases(wallMs)
+	maps.DeleteFunc(b.lacking, func(p *partition, _ struct{}) bool { return len(p.missing) == 0 })
 	if !b.GraceOver(lim) {
 		return
 	}

@@ -5523,7 +5523,9 @@ type WatchCatalogRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	BackendId int64                  `protobuf:"varint,1,opt,name=backend_id,json=backendId,proto3" json:"backend_id,omitempty"`
 	// The log index that the BE's copy has reached, 0 without one.
-	From          uint64 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`
+	From uint64 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`
+	// The BE reads CatalogEvent.changed_tables, which 0.7.0 does not.
+	TakesChanges  bool `protobuf:"varint,3,opt,name=takes_changes,json=takesChanges,proto3" json:"takes_changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5572,6 +5574,82 @@ func (x *WatchCatalogRequest) GetFrom() uint64 {
 	return 0
 }
 
+func (x *WatchCatalogRequest) GetTakesChanges() bool {
+	if x != nil {
+		return x.TakesChanges
+	}
+	return false
+}
+
+// A table of which this stream has sent an earlier state: see meta.TableChange.
+type TableChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Table         []byte                 `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
+	Base          uint64                 `protobuf:"varint,2,opt,name=base,proto3" json:"base,omitempty"`
+	Partitions    []int32                `protobuf:"zigzag32,3,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
+	Dropped       []int32                `protobuf:"zigzag32,4,rep,packed,name=dropped,proto3" json:"dropped,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TableChange) Reset() {
+	*x = TableChange{}
+	mi := &file_fepb_fe_proto_msgTypes[64]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TableChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TableChange) ProtoMessage() {}
+
+func (x *TableChange) ProtoReflect() protoreflect.Message {
+	mi := &file_fepb_fe_proto_msgTypes[64]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TableChange.ProtoReflect.Descriptor instead.
+func (*TableChange) Descriptor() ([]byte, []int) {
+	return file_fepb_fe_proto_rawDescGZIP(), []int{64}
+}
+
+func (x *TableChange) GetTable() []byte {
+	if x != nil {
+		return x.Table
+	}
+	return nil
+}
+
+func (x *TableChange) GetBase() uint64 {
+	if x != nil {
+		return x.Base
+	}
+	return 0
+}
+
+func (x *TableChange) GetPartitions() []int32 {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+func (x *TableChange) GetDropped() []int32 {
+	if x != nil {
+		return x.Dropped
+	}
+	return nil
+}
+
 // A BE's copy of the catalog, in the form of the catalog codec.
 type CatalogEvent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -5592,15 +5670,16 @@ type CatalogEvent struct {
 	// The last change in the event, or a later entry. Missing in a keep-alive.
 	LogMark *LogMark `protobuf:"bytes,14,opt,name=log_mark,json=logMark,proto3" json:"log_mark,omitempty"`
 	// From feature level 5 on.
-	Resources        [][]byte `protobuf:"bytes,15,rep,name=resources,proto3" json:"resources,omitempty"`
-	DroppedResources []int64  `protobuf:"varint,16,rep,packed,name=dropped_resources,json=droppedResources,proto3" json:"dropped_resources,omitempty"`
+	Resources        [][]byte       `protobuf:"bytes,15,rep,name=resources,proto3" json:"resources,omitempty"`
+	DroppedResources []int64        `protobuf:"varint,16,rep,packed,name=dropped_resources,json=droppedResources,proto3" json:"dropped_resources,omitempty"`
+	ChangedTables    []*TableChange `protobuf:"bytes,17,rep,name=changed_tables,json=changedTables,proto3" json:"changed_tables,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *CatalogEvent) Reset() {
 	*x = CatalogEvent{}
-	mi := &file_fepb_fe_proto_msgTypes[64]
+	mi := &file_fepb_fe_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5612,7 +5691,7 @@ func (x *CatalogEvent) String() string {
 func (*CatalogEvent) ProtoMessage() {}
 
 func (x *CatalogEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[64]
+	mi := &file_fepb_fe_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5625,7 +5704,7 @@ func (x *CatalogEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogEvent.ProtoReflect.Descriptor instead.
 func (*CatalogEvent) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{64}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *CatalogEvent) GetIndex() uint64 {
@@ -5740,6 +5819,13 @@ func (x *CatalogEvent) GetDroppedResources() []int64 {
 	return nil
 }
 
+func (x *CatalogEvent) GetChangedTables() []*TableChange {
+	if x != nil {
+		return x.ChangedTables
+	}
+	return nil
+}
+
 type CatalogIndexRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -5748,7 +5834,7 @@ type CatalogIndexRequest struct {
 
 func (x *CatalogIndexRequest) Reset() {
 	*x = CatalogIndexRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[65]
+	mi := &file_fepb_fe_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5760,7 +5846,7 @@ func (x *CatalogIndexRequest) String() string {
 func (*CatalogIndexRequest) ProtoMessage() {}
 
 func (x *CatalogIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[65]
+	mi := &file_fepb_fe_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5773,7 +5859,7 @@ func (x *CatalogIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogIndexRequest.ProtoReflect.Descriptor instead.
 func (*CatalogIndexRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{65}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{66}
 }
 
 type CatalogIndexReply struct {
@@ -5785,7 +5871,7 @@ type CatalogIndexReply struct {
 
 func (x *CatalogIndexReply) Reset() {
 	*x = CatalogIndexReply{}
-	mi := &file_fepb_fe_proto_msgTypes[66]
+	mi := &file_fepb_fe_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5797,7 +5883,7 @@ func (x *CatalogIndexReply) String() string {
 func (*CatalogIndexReply) ProtoMessage() {}
 
 func (x *CatalogIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[66]
+	mi := &file_fepb_fe_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5810,7 +5896,7 @@ func (x *CatalogIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogIndexReply.ProtoReflect.Descriptor instead.
 func (*CatalogIndexReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{66}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *CatalogIndexReply) GetIndex() uint64 {
@@ -5832,7 +5918,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[67]
+	mi := &file_fepb_fe_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5844,7 +5930,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[67]
+	mi := &file_fepb_fe_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5857,7 +5943,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{67}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ReadIndexRequest) GetStrong() bool {
@@ -5887,7 +5973,7 @@ type ReadIndexReply struct {
 
 func (x *ReadIndexReply) Reset() {
 	*x = ReadIndexReply{}
-	mi := &file_fepb_fe_proto_msgTypes[68]
+	mi := &file_fepb_fe_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5899,7 +5985,7 @@ func (x *ReadIndexReply) String() string {
 func (*ReadIndexReply) ProtoMessage() {}
 
 func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[68]
+	mi := &file_fepb_fe_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5912,7 +5998,7 @@ func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexReply.ProtoReflect.Descriptor instead.
 func (*ReadIndexReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{68}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ReadIndexReply) GetIndex() uint64 {
@@ -5948,7 +6034,7 @@ type ChangeRequest struct {
 
 func (x *ChangeRequest) Reset() {
 	*x = ChangeRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[69]
+	mi := &file_fepb_fe_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5960,7 +6046,7 @@ func (x *ChangeRequest) String() string {
 func (*ChangeRequest) ProtoMessage() {}
 
 func (x *ChangeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[69]
+	mi := &file_fepb_fe_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5973,7 +6059,7 @@ func (x *ChangeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeRequest.ProtoReflect.Descriptor instead.
 func (*ChangeRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{69}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ChangeRequest) GetCommand() []byte {
@@ -6000,7 +6086,7 @@ type ChangeReply struct {
 
 func (x *ChangeReply) Reset() {
 	*x = ChangeReply{}
-	mi := &file_fepb_fe_proto_msgTypes[70]
+	mi := &file_fepb_fe_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6012,7 +6098,7 @@ func (x *ChangeReply) String() string {
 func (*ChangeReply) ProtoMessage() {}
 
 func (x *ChangeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[70]
+	mi := &file_fepb_fe_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6025,7 +6111,7 @@ func (x *ChangeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeReply.ProtoReflect.Descriptor instead.
 func (*ChangeReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{70}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ChangeReply) GetResult() []byte {
@@ -6047,7 +6133,7 @@ type StateHashRequest struct {
 
 func (x *StateHashRequest) Reset() {
 	*x = StateHashRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[71]
+	mi := &file_fepb_fe_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6059,7 +6145,7 @@ func (x *StateHashRequest) String() string {
 func (*StateHashRequest) ProtoMessage() {}
 
 func (x *StateHashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[71]
+	mi := &file_fepb_fe_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6072,7 +6158,7 @@ func (x *StateHashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateHashRequest.ProtoReflect.Descriptor instead.
 func (*StateHashRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{71}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StateHashRequest) GetIndex() uint64 {
@@ -6099,7 +6185,7 @@ type StateHashReply struct {
 
 func (x *StateHashReply) Reset() {
 	*x = StateHashReply{}
-	mi := &file_fepb_fe_proto_msgTypes[72]
+	mi := &file_fepb_fe_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6111,7 +6197,7 @@ func (x *StateHashReply) String() string {
 func (*StateHashReply) ProtoMessage() {}
 
 func (x *StateHashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[72]
+	mi := &file_fepb_fe_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6124,7 +6210,7 @@ func (x *StateHashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateHashReply.ProtoReflect.Descriptor instead.
 func (*StateHashReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{72}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *StateHashReply) GetIndex() uint64 {
@@ -6151,7 +6237,7 @@ type GonePartitionsRequest struct {
 
 func (x *GonePartitionsRequest) Reset() {
 	*x = GonePartitionsRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[73]
+	mi := &file_fepb_fe_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6163,7 +6249,7 @@ func (x *GonePartitionsRequest) String() string {
 func (*GonePartitionsRequest) ProtoMessage() {}
 
 func (x *GonePartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[73]
+	mi := &file_fepb_fe_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6176,7 +6262,7 @@ func (x *GonePartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GonePartitionsRequest.ProtoReflect.Descriptor instead.
 func (*GonePartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{73}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *GonePartitionsRequest) GetPartitionIds() []int64 {
@@ -6203,7 +6289,7 @@ type GonePartitionsReply struct {
 
 func (x *GonePartitionsReply) Reset() {
 	*x = GonePartitionsReply{}
-	mi := &file_fepb_fe_proto_msgTypes[74]
+	mi := &file_fepb_fe_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6215,7 +6301,7 @@ func (x *GonePartitionsReply) String() string {
 func (*GonePartitionsReply) ProtoMessage() {}
 
 func (x *GonePartitionsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[74]
+	mi := &file_fepb_fe_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6228,7 +6314,7 @@ func (x *GonePartitionsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GonePartitionsReply.ProtoReflect.Descriptor instead.
 func (*GonePartitionsReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{74}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *GonePartitionsReply) GetPartitionIds() []int64 {
@@ -6254,7 +6340,7 @@ type GroupTableRequest struct {
 
 func (x *GroupTableRequest) Reset() {
 	*x = GroupTableRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[75]
+	mi := &file_fepb_fe_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6266,7 +6352,7 @@ func (x *GroupTableRequest) String() string {
 func (*GroupTableRequest) ProtoMessage() {}
 
 func (x *GroupTableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[75]
+	mi := &file_fepb_fe_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6279,7 +6365,7 @@ func (x *GroupTableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTableRequest.ProtoReflect.Descriptor instead.
 func (*GroupTableRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{75}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *GroupTableRequest) GetTableId() int64 {
@@ -6299,7 +6385,7 @@ type GroupTableReply struct {
 
 func (x *GroupTableReply) Reset() {
 	*x = GroupTableReply{}
-	mi := &file_fepb_fe_proto_msgTypes[76]
+	mi := &file_fepb_fe_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6311,7 +6397,7 @@ func (x *GroupTableReply) String() string {
 func (*GroupTableReply) ProtoMessage() {}
 
 func (x *GroupTableReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[76]
+	mi := &file_fepb_fe_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6324,7 +6410,7 @@ func (x *GroupTableReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTableReply.ProtoReflect.Descriptor instead.
 func (*GroupTableReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{76}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *GroupTableReply) GetTable() []byte {
@@ -6345,7 +6431,7 @@ type GoneReplicasRequest struct {
 
 func (x *GoneReplicasRequest) Reset() {
 	*x = GoneReplicasRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[77]
+	mi := &file_fepb_fe_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6357,7 +6443,7 @@ func (x *GoneReplicasRequest) String() string {
 func (*GoneReplicasRequest) ProtoMessage() {}
 
 func (x *GoneReplicasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[77]
+	mi := &file_fepb_fe_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6370,7 +6456,7 @@ func (x *GoneReplicasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoneReplicasRequest.ProtoReflect.Descriptor instead.
 func (*GoneReplicasRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{77}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *GoneReplicasRequest) GetBackendId() int64 {
@@ -6404,7 +6490,7 @@ type GoneReplicasReply struct {
 
 func (x *GoneReplicasReply) Reset() {
 	*x = GoneReplicasReply{}
-	mi := &file_fepb_fe_proto_msgTypes[78]
+	mi := &file_fepb_fe_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6416,7 +6502,7 @@ func (x *GoneReplicasReply) String() string {
 func (*GoneReplicasReply) ProtoMessage() {}
 
 func (x *GoneReplicasReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[78]
+	mi := &file_fepb_fe_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6429,7 +6515,7 @@ func (x *GoneReplicasReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoneReplicasReply.ProtoReflect.Descriptor instead.
 func (*GoneReplicasReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{78}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *GoneReplicasReply) GetReplicaIds() []int64 {
@@ -6447,7 +6533,7 @@ type WatchHintsRequest struct {
 
 func (x *WatchHintsRequest) Reset() {
 	*x = WatchHintsRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[79]
+	mi := &file_fepb_fe_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6459,7 +6545,7 @@ func (x *WatchHintsRequest) String() string {
 func (*WatchHintsRequest) ProtoMessage() {}
 
 func (x *WatchHintsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[79]
+	mi := &file_fepb_fe_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6472,7 +6558,7 @@ func (x *WatchHintsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchHintsRequest.ProtoReflect.Descriptor instead.
 func (*WatchHintsRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{79}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{80}
 }
 
 // Hints help to route loads and scans, and decide nothing.
@@ -6495,7 +6581,7 @@ type Hints struct {
 
 func (x *Hints) Reset() {
 	*x = Hints{}
-	mi := &file_fepb_fe_proto_msgTypes[80]
+	mi := &file_fepb_fe_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6507,7 +6593,7 @@ func (x *Hints) String() string {
 func (*Hints) ProtoMessage() {}
 
 func (x *Hints) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[80]
+	mi := &file_fepb_fe_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6520,7 +6606,7 @@ func (x *Hints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hints.ProtoReflect.Descriptor instead.
 func (*Hints) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{80}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Hints) GetStopping() []int64 {
@@ -6581,7 +6667,7 @@ type ShowRequest struct {
 
 func (x *ShowRequest) Reset() {
 	*x = ShowRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[81]
+	mi := &file_fepb_fe_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6593,7 +6679,7 @@ func (x *ShowRequest) String() string {
 func (*ShowRequest) ProtoMessage() {}
 
 func (x *ShowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[81]
+	mi := &file_fepb_fe_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6606,7 +6692,7 @@ func (x *ShowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowRequest.ProtoReflect.Descriptor instead.
 func (*ShowRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{81}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ShowRequest) GetUser() string {
@@ -6654,7 +6740,7 @@ type ShowReply struct {
 
 func (x *ShowReply) Reset() {
 	*x = ShowReply{}
-	mi := &file_fepb_fe_proto_msgTypes[82]
+	mi := &file_fepb_fe_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6666,7 +6752,7 @@ func (x *ShowReply) String() string {
 func (*ShowReply) ProtoMessage() {}
 
 func (x *ShowReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[82]
+	mi := &file_fepb_fe_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6679,7 +6765,7 @@ func (x *ShowReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowReply.ProtoReflect.Descriptor instead.
 func (*ShowReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{82}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ShowReply) GetColumns() []string {
@@ -6705,7 +6791,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_fepb_fe_proto_msgTypes[83]
+	mi := &file_fepb_fe_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6717,7 +6803,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[83]
+	mi := &file_fepb_fe_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6730,7 +6816,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{83}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Row) GetCells() []string {
@@ -6748,7 +6834,7 @@ type ProcessesRequest struct {
 
 func (x *ProcessesRequest) Reset() {
 	*x = ProcessesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[84]
+	mi := &file_fepb_fe_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6760,7 +6846,7 @@ func (x *ProcessesRequest) String() string {
 func (*ProcessesRequest) ProtoMessage() {}
 
 func (x *ProcessesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[84]
+	mi := &file_fepb_fe_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6773,7 +6859,7 @@ func (x *ProcessesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessesRequest.ProtoReflect.Descriptor instead.
 func (*ProcessesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{84}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{85}
 }
 
 type ProcessesReply struct {
@@ -6785,7 +6871,7 @@ type ProcessesReply struct {
 
 func (x *ProcessesReply) Reset() {
 	*x = ProcessesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[85]
+	mi := &file_fepb_fe_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6797,7 +6883,7 @@ func (x *ProcessesReply) String() string {
 func (*ProcessesReply) ProtoMessage() {}
 
 func (x *ProcessesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[85]
+	mi := &file_fepb_fe_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6810,7 +6896,7 @@ func (x *ProcessesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessesReply.ProtoReflect.Descriptor instead.
 func (*ProcessesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{85}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ProcessesReply) GetProcesses() []*Process {
@@ -6836,7 +6922,7 @@ type Process struct {
 
 func (x *Process) Reset() {
 	*x = Process{}
-	mi := &file_fepb_fe_proto_msgTypes[86]
+	mi := &file_fepb_fe_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6848,7 +6934,7 @@ func (x *Process) String() string {
 func (*Process) ProtoMessage() {}
 
 func (x *Process) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[86]
+	mi := &file_fepb_fe_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6861,7 +6947,7 @@ func (x *Process) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Process.ProtoReflect.Descriptor instead.
 func (*Process) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{86}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Process) GetId() uint32 {
@@ -6924,7 +7010,7 @@ type SlowQueriesRequest struct {
 
 func (x *SlowQueriesRequest) Reset() {
 	*x = SlowQueriesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[87]
+	mi := &file_fepb_fe_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6936,7 +7022,7 @@ func (x *SlowQueriesRequest) String() string {
 func (*SlowQueriesRequest) ProtoMessage() {}
 
 func (x *SlowQueriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[87]
+	mi := &file_fepb_fe_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6949,7 +7035,7 @@ func (x *SlowQueriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQueriesRequest.ProtoReflect.Descriptor instead.
 func (*SlowQueriesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{87}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *SlowQueriesRequest) GetUser() string {
@@ -6976,7 +7062,7 @@ type SlowQueriesReply struct {
 
 func (x *SlowQueriesReply) Reset() {
 	*x = SlowQueriesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[88]
+	mi := &file_fepb_fe_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6988,7 +7074,7 @@ func (x *SlowQueriesReply) String() string {
 func (*SlowQueriesReply) ProtoMessage() {}
 
 func (x *SlowQueriesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[88]
+	mi := &file_fepb_fe_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7001,7 +7087,7 @@ func (x *SlowQueriesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQueriesReply.ProtoReflect.Descriptor instead.
 func (*SlowQueriesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{88}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *SlowQueriesReply) GetQueries() []*SlowQuery {
@@ -7031,7 +7117,7 @@ type SlowQuery struct {
 
 func (x *SlowQuery) Reset() {
 	*x = SlowQuery{}
-	mi := &file_fepb_fe_proto_msgTypes[89]
+	mi := &file_fepb_fe_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7043,7 +7129,7 @@ func (x *SlowQuery) String() string {
 func (*SlowQuery) ProtoMessage() {}
 
 func (x *SlowQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[89]
+	mi := &file_fepb_fe_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7056,7 +7142,7 @@ func (x *SlowQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQuery.ProtoReflect.Descriptor instead.
 func (*SlowQuery) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{89}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *SlowQuery) GetId() string {
@@ -7142,7 +7228,7 @@ type KillRequest struct {
 
 func (x *KillRequest) Reset() {
 	*x = KillRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[90]
+	mi := &file_fepb_fe_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7154,7 +7240,7 @@ func (x *KillRequest) String() string {
 func (*KillRequest) ProtoMessage() {}
 
 func (x *KillRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[90]
+	mi := &file_fepb_fe_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7167,7 +7253,7 @@ func (x *KillRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillRequest.ProtoReflect.Descriptor instead.
 func (*KillRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{90}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *KillRequest) GetId() uint32 {
@@ -7201,7 +7287,7 @@ type KillReply struct {
 
 func (x *KillReply) Reset() {
 	*x = KillReply{}
-	mi := &file_fepb_fe_proto_msgTypes[91]
+	mi := &file_fepb_fe_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7213,7 +7299,7 @@ func (x *KillReply) String() string {
 func (*KillReply) ProtoMessage() {}
 
 func (x *KillReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[91]
+	mi := &file_fepb_fe_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7226,7 +7312,7 @@ func (x *KillReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillReply.ProtoReflect.Descriptor instead.
 func (*KillReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{91}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *KillReply) GetFound() bool {
@@ -7253,7 +7339,7 @@ type RedirectRequest struct {
 
 func (x *RedirectRequest) Reset() {
 	*x = RedirectRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[92]
+	mi := &file_fepb_fe_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7265,7 +7351,7 @@ func (x *RedirectRequest) String() string {
 func (*RedirectRequest) ProtoMessage() {}
 
 func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[92]
+	mi := &file_fepb_fe_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7278,7 +7364,7 @@ func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectRequest.ProtoReflect.Descriptor instead.
 func (*RedirectRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{92}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *RedirectRequest) GetMethod() string {
@@ -7340,7 +7426,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fepb_fe_proto_msgTypes[93]
+	mi := &file_fepb_fe_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7352,7 +7438,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[93]
+	mi := &file_fepb_fe_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7365,7 +7451,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{93}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Header) GetName() string {
@@ -7393,7 +7479,7 @@ type RedirectReply struct {
 
 func (x *RedirectReply) Reset() {
 	*x = RedirectReply{}
-	mi := &file_fepb_fe_proto_msgTypes[94]
+	mi := &file_fepb_fe_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7405,7 +7491,7 @@ func (x *RedirectReply) String() string {
 func (*RedirectReply) ProtoMessage() {}
 
 func (x *RedirectReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[94]
+	mi := &file_fepb_fe_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7418,7 +7504,7 @@ func (x *RedirectReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectReply.ProtoReflect.Descriptor instead.
 func (*RedirectReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{94}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *RedirectReply) GetStatus() int32 {
@@ -7997,11 +8083,19 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x04gone\x18\x04 \x01(\bR\x04gone\"_\n" +
 	"\rOutcomesReply\x121\n" +
 	"\boutcomes\x18\x01 \x03(\v2\x15.dorisgo.fepb.OutcomeR\boutcomes\x12\x1b\n" +
-	"\tclock_fsm\x18\x02 \x01(\x03R\bclockFsm\"H\n" +
+	"\tclock_fsm\x18\x02 \x01(\x03R\bclockFsm\"m\n" +
 	"\x13WatchCatalogRequest\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x01 \x01(\x03R\tbackendId\x12\x12\n" +
-	"\x04from\x18\x02 \x01(\x04R\x04from\"\x83\x05\n" +
+	"\x04from\x18\x02 \x01(\x04R\x04from\x12#\n" +
+	"\rtakes_changes\x18\x03 \x01(\bR\ftakesChanges\"q\n" +
+	"\vTableChange\x12\x14\n" +
+	"\x05table\x18\x01 \x01(\fR\x05table\x12\x12\n" +
+	"\x04base\x18\x02 \x01(\x04R\x04base\x12\x1e\n" +
+	"\n" +
+	"partitions\x18\x03 \x03(\x11R\n" +
+	"partitions\x12\x18\n" +
+	"\adropped\x18\x04 \x03(\x11R\adropped\"\xc5\x05\n" +
 	"\fCatalogEvent\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x1a\n" +
 	"\bsnapshot\x18\x02 \x01(\bR\bsnapshot\x12\x1c\n" +
@@ -8019,7 +8113,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\rdropped_roles\x18\r \x03(\tR\fdroppedRoles\x120\n" +
 	"\blog_mark\x18\x0e \x01(\v2\x15.dorisgo.fepb.LogMarkR\alogMark\x12\x1c\n" +
 	"\tresources\x18\x0f \x03(\fR\tresources\x12+\n" +
-	"\x11dropped_resources\x18\x10 \x03(\x03R\x10droppedResources\x1a:\n" +
+	"\x11dropped_resources\x18\x10 \x03(\x03R\x10droppedResources\x12@\n" +
+	"\x0echanged_tables\x18\x11 \x03(\v2\x19.dorisgo.fepb.TableChangeR\rchangedTables\x1a:\n" +
 	"\fGlobalsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x15\n" +
@@ -8217,7 +8312,7 @@ func file_fepb_fe_proto_rawDescGZIP() []byte {
 }
 
 var file_fepb_fe_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 111)
+var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 112)
 var file_fepb_fe_proto_goTypes = []any{
 	(WalCopy)(0),                  // 0: dorisgo.fepb.WalCopy
 	(TableFate)(0),                // 1: dorisgo.fepb.TableFate
@@ -8287,53 +8382,54 @@ var file_fepb_fe_proto_goTypes = []any{
 	(*Outcome)(nil),               // 65: dorisgo.fepb.Outcome
 	(*OutcomesReply)(nil),         // 66: dorisgo.fepb.OutcomesReply
 	(*WatchCatalogRequest)(nil),   // 67: dorisgo.fepb.WatchCatalogRequest
-	(*CatalogEvent)(nil),          // 68: dorisgo.fepb.CatalogEvent
-	(*CatalogIndexRequest)(nil),   // 69: dorisgo.fepb.CatalogIndexRequest
-	(*CatalogIndexReply)(nil),     // 70: dorisgo.fepb.CatalogIndexReply
-	(*ReadIndexRequest)(nil),      // 71: dorisgo.fepb.ReadIndexRequest
-	(*ReadIndexReply)(nil),        // 72: dorisgo.fepb.ReadIndexReply
-	(*ChangeRequest)(nil),         // 73: dorisgo.fepb.ChangeRequest
-	(*ChangeReply)(nil),           // 74: dorisgo.fepb.ChangeReply
-	(*StateHashRequest)(nil),      // 75: dorisgo.fepb.StateHashRequest
-	(*StateHashReply)(nil),        // 76: dorisgo.fepb.StateHashReply
-	(*GonePartitionsRequest)(nil), // 77: dorisgo.fepb.GonePartitionsRequest
-	(*GonePartitionsReply)(nil),   // 78: dorisgo.fepb.GonePartitionsReply
-	(*GroupTableRequest)(nil),     // 79: dorisgo.fepb.GroupTableRequest
-	(*GroupTableReply)(nil),       // 80: dorisgo.fepb.GroupTableReply
-	(*GoneReplicasRequest)(nil),   // 81: dorisgo.fepb.GoneReplicasRequest
-	(*GoneReplicasReply)(nil),     // 82: dorisgo.fepb.GoneReplicasReply
-	(*WatchHintsRequest)(nil),     // 83: dorisgo.fepb.WatchHintsRequest
-	(*Hints)(nil),                 // 84: dorisgo.fepb.Hints
-	(*ShowRequest)(nil),           // 85: dorisgo.fepb.ShowRequest
-	(*ShowReply)(nil),             // 86: dorisgo.fepb.ShowReply
-	(*Row)(nil),                   // 87: dorisgo.fepb.Row
-	(*ProcessesRequest)(nil),      // 88: dorisgo.fepb.ProcessesRequest
-	(*ProcessesReply)(nil),        // 89: dorisgo.fepb.ProcessesReply
-	(*Process)(nil),               // 90: dorisgo.fepb.Process
-	(*SlowQueriesRequest)(nil),    // 91: dorisgo.fepb.SlowQueriesRequest
-	(*SlowQueriesReply)(nil),      // 92: dorisgo.fepb.SlowQueriesReply
-	(*SlowQuery)(nil),             // 93: dorisgo.fepb.SlowQuery
-	(*KillRequest)(nil),           // 94: dorisgo.fepb.KillRequest
-	(*KillReply)(nil),             // 95: dorisgo.fepb.KillReply
-	(*RedirectRequest)(nil),       // 96: dorisgo.fepb.RedirectRequest
-	(*Header)(nil),                // 97: dorisgo.fepb.Header
-	(*RedirectReply)(nil),         // 98: dorisgo.fepb.RedirectReply
-	nil,                           // 99: dorisgo.fepb.RegisterRequest.DurableEntry
-	nil,                           // 100: dorisgo.fepb.RegisterRequest.PublishedEntry
-	nil,                           // 101: dorisgo.fepb.RegisterReply.ReportedDurableEntry
-	nil,                           // 102: dorisgo.fepb.RegisterReply.ClonedReplicasEntry
-	nil,                           // 103: dorisgo.fepb.HeartbeatRequest.DurableEntry
-	nil,                           // 104: dorisgo.fepb.HeartbeatReply.VisibleEntry
-	nil,                           // 105: dorisgo.fepb.HeartbeatReply.SuspectsEntry
-	nil,                           // 106: dorisgo.fepb.HeartbeatReply.SpreadEntry
-	nil,                           // 107: dorisgo.fepb.HeartbeatReply.MovedEntry
-	nil,                           // 108: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	nil,                           // 109: dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
-	nil,                           // 110: dorisgo.fepb.CatalogEvent.GlobalsEntry
-	nil,                           // 111: dorisgo.fepb.Hints.SpreadEntry
-	nil,                           // 112: dorisgo.fepb.Hints.FlightEntry
-	nil,                           // 113: dorisgo.fepb.Hints.SuspectsEntry
-	nil,                           // 114: dorisgo.fepb.Hints.MovedEntry
+	(*TableChange)(nil),           // 68: dorisgo.fepb.TableChange
+	(*CatalogEvent)(nil),          // 69: dorisgo.fepb.CatalogEvent
+	(*CatalogIndexRequest)(nil),   // 70: dorisgo.fepb.CatalogIndexRequest
+	(*CatalogIndexReply)(nil),     // 71: dorisgo.fepb.CatalogIndexReply
+	(*ReadIndexRequest)(nil),      // 72: dorisgo.fepb.ReadIndexRequest
+	(*ReadIndexReply)(nil),        // 73: dorisgo.fepb.ReadIndexReply
+	(*ChangeRequest)(nil),         // 74: dorisgo.fepb.ChangeRequest
+	(*ChangeReply)(nil),           // 75: dorisgo.fepb.ChangeReply
+	(*StateHashRequest)(nil),      // 76: dorisgo.fepb.StateHashRequest
+	(*StateHashReply)(nil),        // 77: dorisgo.fepb.StateHashReply
+	(*GonePartitionsRequest)(nil), // 78: dorisgo.fepb.GonePartitionsRequest
+	(*GonePartitionsReply)(nil),   // 79: dorisgo.fepb.GonePartitionsReply
+	(*GroupTableRequest)(nil),     // 80: dorisgo.fepb.GroupTableRequest
+	(*GroupTableReply)(nil),       // 81: dorisgo.fepb.GroupTableReply
+	(*GoneReplicasRequest)(nil),   // 82: dorisgo.fepb.GoneReplicasRequest
+	(*GoneReplicasReply)(nil),     // 83: dorisgo.fepb.GoneReplicasReply
+	(*WatchHintsRequest)(nil),     // 84: dorisgo.fepb.WatchHintsRequest
+	(*Hints)(nil),                 // 85: dorisgo.fepb.Hints
+	(*ShowRequest)(nil),           // 86: dorisgo.fepb.ShowRequest
+	(*ShowReply)(nil),             // 87: dorisgo.fepb.ShowReply
+	(*Row)(nil),                   // 88: dorisgo.fepb.Row
+	(*ProcessesRequest)(nil),      // 89: dorisgo.fepb.ProcessesRequest
+	(*ProcessesReply)(nil),        // 90: dorisgo.fepb.ProcessesReply
+	(*Process)(nil),               // 91: dorisgo.fepb.Process
+	(*SlowQueriesRequest)(nil),    // 92: dorisgo.fepb.SlowQueriesRequest
+	(*SlowQueriesReply)(nil),      // 93: dorisgo.fepb.SlowQueriesReply
+	(*SlowQuery)(nil),             // 94: dorisgo.fepb.SlowQuery
+	(*KillRequest)(nil),           // 95: dorisgo.fepb.KillRequest
+	(*KillReply)(nil),             // 96: dorisgo.fepb.KillReply
+	(*RedirectRequest)(nil),       // 97: dorisgo.fepb.RedirectRequest
+	(*Header)(nil),                // 98: dorisgo.fepb.Header
+	(*RedirectReply)(nil),         // 99: dorisgo.fepb.RedirectReply
+	nil,                           // 100: dorisgo.fepb.RegisterRequest.DurableEntry
+	nil,                           // 101: dorisgo.fepb.RegisterRequest.PublishedEntry
+	nil,                           // 102: dorisgo.fepb.RegisterReply.ReportedDurableEntry
+	nil,                           // 103: dorisgo.fepb.RegisterReply.ClonedReplicasEntry
+	nil,                           // 104: dorisgo.fepb.HeartbeatRequest.DurableEntry
+	nil,                           // 105: dorisgo.fepb.HeartbeatReply.VisibleEntry
+	nil,                           // 106: dorisgo.fepb.HeartbeatReply.SuspectsEntry
+	nil,                           // 107: dorisgo.fepb.HeartbeatReply.SpreadEntry
+	nil,                           // 108: dorisgo.fepb.HeartbeatReply.MovedEntry
+	nil,                           // 109: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	nil,                           // 110: dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	nil,                           // 111: dorisgo.fepb.CatalogEvent.GlobalsEntry
+	nil,                           // 112: dorisgo.fepb.Hints.SpreadEntry
+	nil,                           // 113: dorisgo.fepb.Hints.FlightEntry
+	nil,                           // 114: dorisgo.fepb.Hints.SuspectsEntry
+	nil,                           // 115: dorisgo.fepb.Hints.MovedEntry
 }
 var file_fepb_fe_proto_depIdxs = []int32{
 	9,   // 0: dorisgo.fepb.EnsureTableRequest.columns:type_name -> dorisgo.fepb.WantedColumn
@@ -8343,13 +8439,13 @@ var file_fepb_fe_proto_depIdxs = []int32{
 	27,  // 4: dorisgo.fepb.FrontendHealth.sender_notices:type_name -> dorisgo.fepb.SenderNotice
 	20,  // 5: dorisgo.fepb.RegisterRequest.dirs:type_name -> dorisgo.fepb.Dir
 	33,  // 6: dorisgo.fepb.RegisterRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	99,  // 7: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
+	100, // 7: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
 	22,  // 8: dorisgo.fepb.RegisterRequest.log_mark:type_name -> dorisgo.fepb.LogMark
-	100, // 9: dorisgo.fepb.RegisterRequest.published:type_name -> dorisgo.fepb.RegisterRequest.PublishedEntry
+	101, // 9: dorisgo.fepb.RegisterRequest.published:type_name -> dorisgo.fepb.RegisterRequest.PublishedEntry
 	14,  // 10: dorisgo.fepb.RegisterRequest.site:type_name -> dorisgo.fepb.Site
-	101, // 11: dorisgo.fepb.RegisterReply.reported_durable:type_name -> dorisgo.fepb.RegisterReply.ReportedDurableEntry
-	102, // 12: dorisgo.fepb.RegisterReply.cloned_replicas:type_name -> dorisgo.fepb.RegisterReply.ClonedReplicasEntry
-	103, // 13: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
+	102, // 11: dorisgo.fepb.RegisterReply.reported_durable:type_name -> dorisgo.fepb.RegisterReply.ReportedDurableEntry
+	103, // 12: dorisgo.fepb.RegisterReply.cloned_replicas:type_name -> dorisgo.fepb.RegisterReply.ClonedReplicasEntry
+	104, // 13: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
 	33,  // 14: dorisgo.fepb.HeartbeatRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
 	26,  // 15: dorisgo.fepb.HeartbeatRequest.findings:type_name -> dorisgo.fepb.Findings
 	25,  // 16: dorisgo.fepb.HeartbeatRequest.flight:type_name -> dorisgo.fepb.FlightPort
@@ -8362,14 +8458,14 @@ var file_fepb_fe_proto_depIdxs = []int32{
 	27,  // 23: dorisgo.fepb.Findings.sender_notices:type_name -> dorisgo.fepb.SenderNotice
 	3,   // 24: dorisgo.fepb.Failure.kind:type_name -> dorisgo.fepb.Failure.Kind
 	33,  // 25: dorisgo.fepb.OrphanPartition.replicas:type_name -> dorisgo.fepb.ReplicaState
-	104, // 26: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
+	105, // 26: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
 	32,  // 27: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
-	105, // 28: dorisgo.fepb.HeartbeatReply.suspects:type_name -> dorisgo.fepb.HeartbeatReply.SuspectsEntry
-	106, // 29: dorisgo.fepb.HeartbeatReply.spread:type_name -> dorisgo.fepb.HeartbeatReply.SpreadEntry
-	107, // 30: dorisgo.fepb.HeartbeatReply.moved:type_name -> dorisgo.fepb.HeartbeatReply.MovedEntry
+	106, // 28: dorisgo.fepb.HeartbeatReply.suspects:type_name -> dorisgo.fepb.HeartbeatReply.SuspectsEntry
+	107, // 29: dorisgo.fepb.HeartbeatReply.spread:type_name -> dorisgo.fepb.HeartbeatReply.SpreadEntry
+	108, // 30: dorisgo.fepb.HeartbeatReply.moved:type_name -> dorisgo.fepb.HeartbeatReply.MovedEntry
 	19,  // 31: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
 	36,  // 32: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
-	108, // 33: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	109, // 33: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
 	41,  // 34: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
 	19,  // 35: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
 	43,  // 36: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
@@ -8384,95 +8480,96 @@ var file_fepb_fe_proto_depIdxs = []int32{
 	19,  // 45: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
 	0,   // 46: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
 	1,   // 47: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
-	109, // 48: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	110, // 48: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
 	43,  // 49: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
 	65,  // 50: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
-	110, // 51: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
+	111, // 51: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
 	22,  // 52: dorisgo.fepb.CatalogEvent.log_mark:type_name -> dorisgo.fepb.LogMark
-	33,  // 53: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	111, // 54: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
-	112, // 55: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
-	113, // 56: dorisgo.fepb.Hints.suspects:type_name -> dorisgo.fepb.Hints.SuspectsEntry
-	114, // 57: dorisgo.fepb.Hints.moved:type_name -> dorisgo.fepb.Hints.MovedEntry
-	87,  // 58: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
-	90,  // 59: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
-	93,  // 60: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
-	97,  // 61: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
-	97,  // 62: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
-	2,   // 63: dorisgo.fepb.HeartbeatReply.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
-	25,  // 64: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
-	2,   // 65: dorisgo.fepb.Hints.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
-	24,  // 66: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
-	35,  // 67: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
-	44,  // 68: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
-	56,  // 69: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
-	58,  // 70: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
-	60,  // 71: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
-	62,  // 72: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
-	64,  // 73: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
-	77,  // 74: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
-	79,  // 75: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
-	81,  // 76: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
-	67,  // 77: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
-	73,  // 78: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
-	69,  // 79: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
-	39,  // 80: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
-	71,  // 81: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
-	6,   // 82: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
-	8,   // 83: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
-	4,   // 84: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
-	48,  // 85: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
-	54,  // 86: dorisgo.fepb.Frontend.ReportLogin:input_type -> dorisgo.fepb.ReportLoginRequest
-	52,  // 87: dorisgo.fepb.Frontend.MayStop:input_type -> dorisgo.fepb.MayStopRequest
-	50,  // 88: dorisgo.fepb.Frontend.Replaceable:input_type -> dorisgo.fepb.ReplaceableRequest
-	75,  // 89: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
-	83,  // 90: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
-	85,  // 91: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
-	88,  // 92: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
-	94,  // 93: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
-	91,  // 94: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
-	96,  // 95: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
-	11,  // 96: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
-	15,  // 97: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
-	17,  // 98: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
-	34,  // 99: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
-	38,  // 100: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
-	46,  // 101: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
-	57,  // 102: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
-	59,  // 103: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
-	61,  // 104: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
-	63,  // 105: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
-	66,  // 106: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
-	78,  // 107: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
-	80,  // 108: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
-	82,  // 109: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
-	68,  // 110: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
-	74,  // 111: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
-	70,  // 112: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
-	40,  // 113: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
-	72,  // 114: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
-	7,   // 115: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
-	10,  // 116: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
-	5,   // 117: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
-	49,  // 118: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
-	55,  // 119: dorisgo.fepb.Frontend.ReportLogin:output_type -> dorisgo.fepb.ReportLoginReply
-	53,  // 120: dorisgo.fepb.Frontend.MayStop:output_type -> dorisgo.fepb.MayStopReply
-	51,  // 121: dorisgo.fepb.Frontend.Replaceable:output_type -> dorisgo.fepb.ReplaceableReply
-	76,  // 122: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
-	84,  // 123: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
-	86,  // 124: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
-	89,  // 125: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
-	95,  // 126: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
-	92,  // 127: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
-	98,  // 128: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
-	12,  // 129: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
-	16,  // 130: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
-	18,  // 131: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
-	99,  // [99:132] is the sub-list for method output_type
-	66,  // [66:99] is the sub-list for method input_type
-	66,  // [66:66] is the sub-list for extension type_name
-	66,  // [66:66] is the sub-list for extension extendee
-	0,   // [0:66] is the sub-list for field type_name
+	68,  // 53: dorisgo.fepb.CatalogEvent.changed_tables:type_name -> dorisgo.fepb.TableChange
+	33,  // 54: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	112, // 55: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
+	113, // 56: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
+	114, // 57: dorisgo.fepb.Hints.suspects:type_name -> dorisgo.fepb.Hints.SuspectsEntry
+	115, // 58: dorisgo.fepb.Hints.moved:type_name -> dorisgo.fepb.Hints.MovedEntry
+	88,  // 59: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
+	91,  // 60: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
+	94,  // 61: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
+	98,  // 62: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
+	98,  // 63: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
+	2,   // 64: dorisgo.fepb.HeartbeatReply.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
+	25,  // 65: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
+	2,   // 66: dorisgo.fepb.Hints.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
+	24,  // 67: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
+	35,  // 68: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
+	44,  // 69: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
+	56,  // 70: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
+	58,  // 71: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
+	60,  // 72: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
+	62,  // 73: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
+	64,  // 74: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
+	78,  // 75: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
+	80,  // 76: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
+	82,  // 77: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
+	67,  // 78: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
+	74,  // 79: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
+	70,  // 80: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
+	39,  // 81: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
+	72,  // 82: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
+	6,   // 83: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
+	8,   // 84: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
+	4,   // 85: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
+	48,  // 86: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
+	54,  // 87: dorisgo.fepb.Frontend.ReportLogin:input_type -> dorisgo.fepb.ReportLoginRequest
+	52,  // 88: dorisgo.fepb.Frontend.MayStop:input_type -> dorisgo.fepb.MayStopRequest
+	50,  // 89: dorisgo.fepb.Frontend.Replaceable:input_type -> dorisgo.fepb.ReplaceableRequest
+	76,  // 90: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
+	84,  // 91: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
+	86,  // 92: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
+	89,  // 93: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
+	95,  // 94: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
+	92,  // 95: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
+	97,  // 96: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
+	11,  // 97: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
+	15,  // 98: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
+	17,  // 99: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
+	34,  // 100: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
+	38,  // 101: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
+	46,  // 102: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
+	57,  // 103: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
+	59,  // 104: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
+	61,  // 105: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
+	63,  // 106: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
+	66,  // 107: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
+	79,  // 108: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
+	81,  // 109: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
+	83,  // 110: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
+	69,  // 111: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
+	75,  // 112: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
+	71,  // 113: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
+	40,  // 114: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
+	73,  // 115: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
+	7,   // 116: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
+	10,  // 117: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
+	5,   // 118: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
+	49,  // 119: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
+	55,  // 120: dorisgo.fepb.Frontend.ReportLogin:output_type -> dorisgo.fepb.ReportLoginReply
+	53,  // 121: dorisgo.fepb.Frontend.MayStop:output_type -> dorisgo.fepb.MayStopReply
+	51,  // 122: dorisgo.fepb.Frontend.Replaceable:output_type -> dorisgo.fepb.ReplaceableReply
+	77,  // 123: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
+	85,  // 124: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
+	87,  // 125: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
+	90,  // 126: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
+	96,  // 127: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
+	93,  // 128: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
+	99,  // 129: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
+	12,  // 130: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
+	16,  // 131: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
+	18,  // 132: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
+	100, // [100:133] is the sub-list for method output_type
+	67,  // [67:100] is the sub-list for method input_type
+	67,  // [67:67] is the sub-list for extension type_name
+	67,  // [67:67] is the sub-list for extension extendee
+	0,   // [0:67] is the sub-list for field type_name
 }
 
 func init() { file_fepb_fe_proto_init() }
@@ -8487,7 +8584,7 @@ func file_fepb_fe_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fepb_fe_proto_rawDesc), len(file_fepb_fe_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   111,
+			NumMessages:   112,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

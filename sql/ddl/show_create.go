@@ -185,6 +185,9 @@ func appendMySQLQuoted(b []byte, s string) []byte {
 	return append(b, "'"+mysqlEscapes.Replace(s)+"'"...)
 }
 
+// DistributionOf is a table's clause DISTRIBUTED BY.
+func DistributionOf(t *meta.Table) string { return string(appendDistribution(nil, t)) }
+
 func appendDistribution(b []byte, t *meta.Table) []byte {
 	b = append(b, "DISTRIBUTED BY "...)
 	if len(t.DistCols) == 0 {
