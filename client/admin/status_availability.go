@@ -65,12 +65,12 @@ func (s *Status) availability(found []row) Availability {
 	case len(s.Frontends) == 1 && len(s.Backends) == 1:
 		a.Summary = "Reads and writes work. With one frontend and one backend, any failure would stop them."
 	case votersUp-1 <= voters/2:
-		a.Summary = "Reads and writes work, but the failure of one more frontend would stop them."
+		a.Summary = "Reads and writes work, but the next failure of a frontend would stop them."
 		if all.AtRisk > 0 {
 			a.Summary = "Reads and writes work, but one more failure would stop them."
 		}
 	case all.AtRisk > 0:
-		a.Summary = fmt.Sprintf("Reads and writes work, but the failure of one more backend could stop writes to %d of %d tablets.", all.AtRisk, all.Tablets)
+		a.Summary = fmt.Sprintf("Reads and writes work, but the next failure of a backend could stop writes to %d of %d tablets.", all.AtRisk, all.Tablets)
 	default:
 		a.SurvivesFailure = true
 		a.Summary = "Reads and writes work, and would survive the failure of any one node."

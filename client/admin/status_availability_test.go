@@ -18,7 +18,7 @@ func TestAvailability(t *testing.T) {
 		{"healthy", "Luu", "uuu", Health{Tablets: 8, Healthy: 8}, "", Everywhere, Everywhere, "would survive", "8 of 8 whole, 0 under-replicated, 0 unavailable"},
 		{"a standalone", "L", "u", Health{Tablets: 8, Healthy: 8, AtRisk: 8}, "", Everywhere, Everywhere, "any failure would stop", ""},
 		{"one machine down", "Lud", "uud", Health{Tablets: 8, Missing: 8, AtRisk: 8}, "", Everywhere, Everywhere, "one more failure would stop", "8 under-replicated, 0 unavailable"},
-		{"one frontend down", "Lud", "uuu", Health{Tablets: 8, Healthy: 8}, "", Everywhere, Everywhere, "one more frontend", ""},
+		{"one frontend down", "Lud", "uuu", Health{Tablets: 8, Healthy: 8}, "", Everywhere, Everywhere, "next failure of a frontend", ""},
 		{"one of five down", "Luuud", "uuu", Health{}, "", Everywhere, Everywhere, "would survive", ""},
 		{"no voter down", "Luuon", "uuu", Health{}, "", Everywhere, Everywhere, "would survive", ""},
 		{"a table of one replica", "Luu", "uuu", Health{Tablets: 8, Healthy: 8, AtRisk: 2}, "", Everywhere, Everywhere, "writes to 2 of 8", ""},
