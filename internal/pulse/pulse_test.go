@@ -48,3 +48,18 @@ func TestQuantiles(t *testing.T) {
 		}
 	}
 }
+
+func TestCommitsKeepTheLongestDelay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var p Tables
+		p.AddCommit(1, time.Now().Add(-3*time.Second))
+		p.AddCommit(2, time.Now().Add(-time.Second))
+		p.AddCommit(1, time.Time{})
+		time.Sleep(time.Second)
+		var sum Second
+		p.Each(func(_ int64, _ int, s *Second) { sum.Add(s) })
+		if sum != (Second{Commits: 3, DelayUs: 3_000_000}) {
+			t.Errorf("%+v", sum)
+		}
+	})
+}
