@@ -54,7 +54,7 @@ func run(ctx context.Context) error {
 	graphed := slices.DeleteFunc(slices.Clone(metricSources), func(s *metricSource) bool { return !wanted.MatchString(s.String()) })
 	compareQueries := func() error {
 		return errors.Join(compareDashboards(ctx, viewed, os.Stdout, os.Stderr), compareLogs(ctx, searched, os.Stdout, os.Stderr),
-			compareMetrics(ctx, graphed, os.Stdout, os.Stderr))
+			compareMetrics(ctx, graphed, os.Stdout, os.Stderr), compareHistories(ctx, graphed, os.Stdout, os.Stderr))
 	}
 	switch {
 	case len(todo)+len(viewed)+len(searched)+len(graphed) == 0:

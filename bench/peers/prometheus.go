@@ -33,6 +33,8 @@ type metricSource struct {
 	prefix string
 	// flush is the path that makes a peer write its samples to files in the directory files.
 	flush, files string
+	// ownRate says that rate() has another definition than in Prometheus, so that those answers cannot be compared.
+	ownRate bool
 }
 
 func (s *metricSource) String() string { return "prometheus " + s.name }
@@ -41,13 +43,15 @@ var metricSources = []*metricSource{{
 	source: source{name: "dorisgo", install: ours(0), ask: askOurs}, prefix: "/prometheus/bench",
 }, {
 	source: source{name: "Prometheus 3.16", install: added(
-		startWith("bin/prometheus", "--web.listen-address=", "--storage.tsdb.path=", "--config.file="+os.DevNull, "--web.enable-remote-write-receiver", "--web.enable-admin-api"),
+		startWith("bin/prometheus", "--web.listen-address=", "--storage.tsdb.path=", "--config.file="+os.DevNull, "--web.enable-remote-write-receiver", "--web.enable-admin-api",
+			// Blocks of a week stand for those that compactions would have made of the history.
+			"--storage.tsdb.retention.time=2y", "--storage.tsdb.min-block-duration=162h"),
 		"go", "github.com/prometheus/prometheus/cmd/prometheus@v0.316.0", "-tags", "remove_all_sd,netgo,osusergo,grpcnotrace")},
 	flush: "/api/v1/admin/tsdb/snapshot", files: "data/snapshots",
 }, {
 	source: source{name: "VictoriaMetrics 1.79", install: added(
 		startWith("usr/bin/victoria-metrics", "-httpListenAddr=", "-storageDataPath=", "-retentionPeriod=50y", "-search.disableCache"), "deb", "victoria-metrics=1.79*")},
-	flush: "/internal/force_flush", files: "data",
+	flush: "/internal/force_flush", files: "data", ownRate: true,
 }}
 
 // startWith starts a program, given its flags for the address and for the data, and further ones.
@@ -113,6 +117,9 @@ func (s *metricSource) measure(ctx context.Context) (_ *dashboard, err error) {
 	return d, nil
 }
 
+// mergeTime is how long a server is left alone after the last write.
+func mergeTime() time.Duration { return min(max(*duration*2, 5*time.Second), time.Minute) }
+
 // load sends all samples, and counts the server's CPU time until its merges have had a minute.
 func (s *metricSource) load(ctx context.Context, c *connection, d *dashboard) error {
 	before := c.server.CPU()
@@ -126,7 +133,7 @@ func (s *metricSource) load(ctx context.Context, c *connection, d *dashboard) er
 			return err
 		}
 	}
-	retry.Sleep(ctx, min(max(*duration*2, 5*time.Second), time.Minute))
+	retry.Sleep(ctx, mergeTime())
 	d.rowMicros = float64((c.server.CPU() - before).Microseconds()) / sampleCount
 	size, err := s.bytesOf(ctx, c)
 	d.rowBytes = float64(size) / sampleCount

@@ -174,11 +174,10 @@ func (f *Filter) numbers(s *scratch, v *Vector, rows []int32) {
 		s.rows = out[:n]
 		return
 	}
-	within := false
+	within, low, high := false, int64(1), int64(0)
 	for i, number := range s.numbers {
-		if i == 0 || number != s.numbers[i-1] { // the values of a key come in runs
-			at, _ := slices.BinarySearch(f.highs, number)
-			within = at < len(f.lows) && f.lows[at] <= number
+		if number < low || number > high { // neighboring keys and times mostly share their range or gap
+			within, low, high = f.around(number)
 		}
 		passes := within
 		if nulls && v.plain.IsNull(int(rows[i])) {
@@ -188,6 +187,22 @@ func (f *Filter) numbers(s *scratch, v *Vector, rows []int32) {
 			s.rows = append(s.rows, rows[i])
 		}
 	}
+}
+
+// around returns the ends of the range that has a number, or else those of the gap between two ranges.
+func (f *Filter) around(number int64) (within bool, low, high int64) {
+	at, _ := slices.BinarySearch(f.highs, number)
+	if at < len(f.lows) && f.lows[at] <= number {
+		return true, f.lows[at], f.highs[at]
+	}
+	low, high = math.MinInt64, math.MaxInt64
+	if at > 0 {
+		low = f.highs[at-1] + 1
+	}
+	if at < len(f.lows) {
+		high = f.lows[at] - 1
+	}
+	return false, low, high
 }
 
 // oneIf compiles to code without a branch.

@@ -246,6 +246,9 @@ func (l *Local) ReadPacket(r io.Reader) ([]byte, error) {
 	}
 }
 
+// User is the name under which the session was opened.
+func (l *Local) User() string { return l.c.user }
+
 // DB is the current database.
 func (l *Local) DB() string { return l.c.session.DB() }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net/http"
 	"slices"
 	"strings"
@@ -42,6 +43,7 @@ type API struct {
 	Logger *slog.Logger
 
 	engines engines
+	queue   queue
 }
 
 // request has the state of one request.
@@ -60,11 +62,11 @@ type timed interface{ QueryTimeout() time.Duration }
 func (a *API) Serve(w http.ResponseWriter, r *http.Request, open func() (*mysql.Local, error)) {
 	session, err := open()
 	if err != nil {
-		sendError(w, statementError{err})
+		sendError(w, r, statementError{err})
 		return
 	}
 	defer session.Close()
-	q := request{Storage: NewStorage(session, a.Find, record.PlainName(r.PathValue("db"))), form: readForm(w, r)}
+	q := request{Storage: a.NewStorage(r.Context(), session, record.PlainName(r.PathValue("db"))), form: readForm(w, r)}
 	defer q.Close()
 	limit := session.Session().(timed).QueryTimeout()
 	limit = min(limit, q.form.duration("timeout", limit))
@@ -72,21 +74,27 @@ func (a *API) Serve(w http.ResponseWriter, r *http.Request, open func() (*mysql.
 	defer cancel()
 	var data any
 	err = session.Command(ctx, func(ctx context.Context) (err error) {
+		q.memory.ctx = ctx
 		data, err = a.answer(ctx, &q, r.PathValue("path"))
 		return err
 	})
+	q.dropBatch(math.MaxInt64)
+	q.memory.leaveSlot()
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		err = doriserr.New(doriserr.Timeout, "query timeout after %s: see the parameter timeout, and query_timeout", limit)
+		if q.memory.starved {
+			err = doriserr.New(doriserr.Timeout, "query timeout after %s, while it waited for the memory of other queries: try again later, or raise mysql_statement_mem_limit", limit)
+		}
 	}
 	if q.query != nil {
 		defer q.query.Close()
 	}
 	if err != nil {
-		sendError(w, err)
+		sendError(w, r, err)
 		return
 	}
 	q.warnOfTables()
-	sendData(w, data, q.warnings, q.infos)
+	sendData(w, r, data, q.warnings, q.infos)
 }
 
 func (a *API) answer(ctx context.Context, q *request, path string) (any, error) {

@@ -37,16 +37,19 @@ func (e *engines) get(maxPoints int, log *slog.Logger) enginePair {
 	return e.pair
 }
 
-// needsCare reports whether a single series may take long: in a subquery, or if the windows of all steps add up to over a week.
+// needsCare reports whether a single series may take long: in a subquery, or if the windows of all steps
+// add up to over a week, and many of them have the same samples.
 func needsCare(statement *parser.EvalStmt) (needs bool) {
 	const week = 7 * 24 * time.Hour
+	const harmlessOverlap = 8
 	steps := time.Duration(countSteps(statement))
 	parser.Inspect(statement.Expr, func(node parser.Node, _ []parser.Node) error {
 		switch n := node.(type) {
 		case *parser.SubqueryExpr:
 			needs = true
 		case *parser.MatrixSelector:
-			needs = needs || n.Range > week/steps
+			overlaps := n.Range/harmlessOverlap > statement.Interval || n.VectorSelector.(*parser.VectorSelector).Timestamp != nil
+			needs = needs || overlaps && n.Range > week/steps
 		}
 		return nil
 	})

@@ -16,6 +16,22 @@ const maxTokens = 10_000
 
 // evaluate answers the paths query and query_range.
 func (q *request) evaluate(ctx context.Context, e enginePair, overRange bool) (parser.Value, error) {
+	result, err := q.evaluateOnce(ctx, e, overRange)
+	if !errors.Is(err, errOutgrown) {
+		return result, err
+	}
+	q.query.Close()
+	q.query, q.form.patterns = nil, 0
+	q.Close()
+	end, err := q.memory.isolate()
+	if err != nil {
+		return nil, err
+	}
+	defer end()
+	return q.evaluateOnce(ctx, e, overRange)
+}
+
+func (q *request) evaluateOnce(ctx context.Context, e enginePair, overRange bool) (parser.Value, error) {
 	text, limit := q.form.Get("query"), q.form.limit()
 	if err := q.parse(ctx, e, text, overRange); err != nil {
 		return nil, err
@@ -29,6 +45,7 @@ func (q *request) evaluate(ctx context.Context, e enginePair, overRange bool) (p
 		return nil, err
 	}
 	q.describe(text)
+	q.Prepare(statement)
 	ctx, stop := q.memory.watchHeap(ctx)
 	result := q.query.Exec(ctx)
 	outgrown := stop()
@@ -113,7 +130,9 @@ func (q *request) reserveSteps(statement *parser.EvalStmt) error {
 	})
 	q.room = int(min(max(points, float64(countSteps(statement))), maxRoom))
 	if multiplies && q.room > 1 {
-		q.memory.atRisk.Add(endlessBytes)
+		if err := q.memory.risk(endlessBytes); err != nil {
+			return err
+		}
 	}
 	return q.memory.take(int(min(points*pointBytes, 1<<62)))
 }

@@ -4,11 +4,16 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"math"
+	"mime"
 	"net/http"
 	"strconv"
+	"strings"
+	"sync"
 	"time"
 
+	"github.com/klauspost/compress/gzip"
 	"github.com/prometheus/prometheus/model/labels"
 	engine "github.com/prometheus/prometheus/promql"
 	"github.com/prometheus/prometheus/promql/parser"
@@ -49,25 +54,36 @@ func classify(err error) (status int, errorType string) {
 	return http.StatusUnprocessableEntity, "execution"
 }
 
-func begin(w http.ResponseWriter, status int) *encoder {
+func begin(w http.ResponseWriter, r *http.Request, status int) *encoder {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(transferTime)) // fails without a connection
 	w.Header().Set("Content-Type", "application/json")
+	w.Header().Add("Vary", "Accept-Encoding")
 	if status == http.StatusUnauthorized {
 		w.Header().Set("WWW-Authenticate", `Basic realm="dorisgo"`)
 	}
-	w.WriteHeader(status)
-	return &encoder{w: w}
+	return &encoder{w: w, status: status, mayZip: acceptsGzip(r)}
 }
 
-func sendError(w http.ResponseWriter, err error) {
+func acceptsGzip(r *http.Request) bool {
+	for coding := range strings.SplitSeq(strings.Join(r.Header.Values("Accept-Encoding"), ","), ",") {
+		name, parameters, _ := mime.ParseMediaType(coding)
+		if name == "gzip" {
+			weight, err := strconv.ParseFloat(parameters["q"], 64)
+			return err != nil || weight > 0
+		}
+	}
+	return false
+}
+
+func sendError(w http.ResponseWriter, r *http.Request, err error) {
 	status, errorType := classify(err)
-	e := begin(w, status)
+	e := begin(w, r, status)
 	e.json("", map[string]string{"status": "error", "errorType": errorType, "error": err.Error()})
-	e.flush()
+	e.end()
 }
 
-func sendData(w http.ResponseWriter, data any, warnings, infos []string) {
-	e := begin(w, http.StatusOK)
+func sendData(w http.ResponseWriter, r *http.Request, data any, warnings, infos []string) {
+	e := begin(w, r, http.StatusOK)
 	e.text(`{"status":"success","data":`)
 	switch v := data.(type) {
 	case parser.Value:
@@ -84,20 +100,52 @@ func sendData(w http.ResponseWriter, data any, warnings, infos []string) {
 		e.json(`,"infos":`, infos)
 	}
 	e.text("}")
-	e.flush()
+	e.end()
 }
 
 // encoder sends JSON in pieces. Package json would hold a whole result, and take longer than its query.
 type encoder struct {
-	w http.ResponseWriter
-	b []byte
+	w      http.ResponseWriter
+	status int
+	mayZip bool
+	// body is nil until the first piece is sent. It is w, or a gzip.Writer.
+	body io.Writer
+	b    []byte
 }
 
-const pieceBytes = 32 << 10
+const (
+	pieceBytes = 32 << 10
+	// minZipBytes is about what fits into one packet anyway.
+	minZipBytes = 1400
+)
+
+var zippers = sync.Pool{New: func() any {
+	zip, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // the level is valid
+	return zip
+}}
 
 func (e *encoder) flush() {
-	_, _ = e.w.Write(e.b) // a client that is gone needs no answer
+	if e.body == nil {
+		e.body = e.w
+		if e.mayZip && len(e.b) >= minZipBytes {
+			zip := zippers.Get().(*gzip.Writer)
+			zip.Reset(e.w)
+			e.body = zip
+			e.w.Header().Set("Content-Encoding", "gzip")
+		}
+		e.w.WriteHeader(e.status)
+	}
+	_, _ = e.body.Write(e.b) // a client that is gone needs no answer
 	e.b = e.b[:0]
+}
+
+func (e *encoder) end() {
+	e.flush()
+	if zip, ok := e.body.(*gzip.Writer); ok {
+		_ = zip.Close()
+		zip.Reset(nil)
+		zippers.Put(zip)
+	}
 }
 
 func (e *encoder) text(s string) { e.b = append(e.b, s...) }

@@ -8,10 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/prometheus/prometheus/model/histogram"
 	promvalue "github.com/prometheus/prometheus/model/value"
 	engine "github.com/prometheus/prometheus/promql"
-	"github.com/prometheus/prometheus/tsdb/chunkenc"
 
 	"dorisgo/block"
 	"dorisgo/load/prometheus"
@@ -23,6 +21,24 @@ var staleMarker = math.Float64frombits(promvalue.StaleNaN)
 type samples struct {
 	floats     []engine.FPoint
 	histograms []engine.HPoint
+	// runs have more floats, until settle joins them. A file has a series' samples in order, but files and
+	// backends come in any order. So sorting the runs usually is enough, and takes far less time than sorting the samples.
+	runs [][]engine.FPoint
+}
+
+// minRun is the least capacity of a run.
+const minRun = 32
+
+// grow makes room for n more floats, and returns the bytes that this has taken.
+func (s *samples) grow(n int) (bytes int) {
+	before := cap(s.floats)
+	if len(s.floats) > 0 && (n >= minRun || len(s.floats) >= minRun && len(s.floats)+n > before) {
+		s.runs = append(s.runs, s.floats)
+		s.floats, before = nil, 0
+		n = max(n, minRun)
+	}
+	s.floats = slices.Grow(s.floats, n)
+	return sampleBytes * (cap(s.floats) - before)
 }
 
 // addRows adds rows of id, time, value and histogram to their series, and returns by how many bytes those have grown.
@@ -39,8 +55,8 @@ func addRows(byID map[int64]*samples, rows *block.Block) (grown int, err error) 
 		if s == nil {
 			continue
 		}
-		floats := slices.Grow(s.floats, end-start)
-		grown += sampleBytes * (cap(floats) - cap(s.floats))
+		grown += s.grow(end - start)
+		floats := s.floats
 		for row := start; row < end; row++ {
 			switch ms := int64(word(times, row)) / 1000; {
 			case !values.IsNull(row):
@@ -63,6 +79,13 @@ func addRows(byID map[int64]*samples, rows *block.Block) (grown int, err error) 
 
 // settle sorts the samples, and keeps the greatest for each time. So neither a retry nor the order of arrival changes an answer.
 func (s *samples) settle() {
+	if s.runs != nil {
+		if len(s.floats) > 0 {
+			s.runs = append(s.runs, s.floats)
+		}
+		slices.SortFunc(s.runs, func(a, b []engine.FPoint) int { return cmp.Compare(a[0].T, b[0].T) })
+		s.floats, s.runs = slices.Concat(s.runs...), nil
+	}
 	if !increases(s.floats) {
 		slices.SortFunc(s.floats, func(a, b engine.FPoint) int {
 			if a.T != b.T {
@@ -100,77 +123,4 @@ func (s *samples) span() (ms int64) {
 		ms += s.histograms[n-1].T - s.histograms[0].T
 	}
 	return ms
-}
-
-// iterator goes through settled samples. It implements chunkenc.Iterator.
-type iterator struct {
-	// rest are the samples after the current one.
-	rest samples
-	kind chunkenc.ValueType
-	// point has the current time. h is nil unless the current sample is a histogram, and previous likewise for the one before.
-	point       engine.FPoint
-	h, previous *histogram.FloatHistogram
-	err         error
-}
-
-// Next prefers a histogram to a float or a stale marker of the same time.
-func (it *iterator) Next() chunkenc.ValueType {
-	floats, histograms := it.rest.floats, it.rest.histograms
-	switch {
-	case len(histograms) > 0 && (len(floats) == 0 || histograms[0].T <= floats[0].T):
-		it.kind, it.point.T = chunkenc.ValFloatHistogram, histograms[0].T
-		it.previous, it.h = it.h, histograms[0].H
-		it.rest.histograms = histograms[1:]
-		if len(floats) > 0 && floats[0].T == it.point.T {
-			it.rest.floats = floats[1:]
-		}
-	case len(floats) > 0:
-		it.kind, it.point = chunkenc.ValFloat, floats[0]
-		it.h, it.rest.floats = nil, floats[1:]
-	default:
-		it.kind = chunkenc.ValNone
-	}
-	return it.kind
-}
-
-func (it *iterator) Seek(ms int64) chunkenc.ValueType { //nolint:govet // the name and signature are those of chunkenc.Iterator
-	if it.kind == chunkenc.ValNone {
-		it.Next()
-	}
-	for it.kind != chunkenc.ValNone && it.point.T < ms {
-		it.Next()
-	}
-	return it.kind
-}
-
-func (it *iterator) At() (int64, float64) { return it.point.T, it.point.F }
-func (it *iterator) AtT() int64           { return it.point.T }
-func (*iterator) AtST() int64             { return 0 }
-func (it *iterator) Err() error           { return it.err }
-
-// AtHistogram is never called, since Next reports all histograms as having float counts.
-func (*iterator) AtHistogram(*histogram.Histogram) (int64, *histogram.Histogram) {
-	panic("promql: AtHistogram called for a float histogram")
-}
-
-// AtFloatHistogram derives the hint about a counter's reset from the stored neighbor, as Prometheus' storage does.
-// The sender's hint may be about a sample that never arrived.
-func (it *iterator) AtFloatHistogram(h *histogram.FloatHistogram) (int64, *histogram.FloatHistogram) {
-	if h == nil {
-		h = &histogram.FloatHistogram{}
-	}
-	it.h.CopyTo(h)
-	if sent := h.CounterResetHint; sent != histogram.GaugeType {
-		h.CounterResetHint = histogram.UnknownCounterReset
-		if sent != histogram.CounterReset && continues(it.previous, h) {
-			h.CounterResetHint = histogram.NotCounterReset
-		}
-	}
-	return it.point.T, h
-}
-
-// continues reports whether h is the same counter as previous, with the same buckets. previous may be nil.
-func continues(previous, h *histogram.FloatHistogram) bool {
-	return previous != nil && previous.CounterResetHint != histogram.GaugeType && previous.Schema == h.Schema && previous.ZeroThreshold == h.ZeroThreshold &&
-		slices.Equal(previous.CustomValues, h.CustomValues) && !h.DetectReset(previous)
 }

@@ -6,10 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/storage"
@@ -30,40 +28,16 @@ type querier struct {
 // Close implements storage.Querier. The memory stays with the Storage until the answer is sent.
 func (*querier) Close() error { return nil }
 
-// column is the SQL for a label's value.
-func (q *querier) column(label string) string {
-	if label == nameLabel {
-		return "name"
-	}
-	return "CAST(labels[" + q.literal(strings.ToValidUTF8(label, "\uFFFD")) + "] AS STRING)"
-}
-
-// plainPattern matches the regular expressions that surely mean the same in SQL as in PromQL.
-var plainPattern = regexp.MustCompile(`^(?:[\w :/,=@|.*+)-]|\\[.d-]|\([\w.]|\[\^?[\w/.:-]+\]){1,500}$`)
-
-// where returns a condition on the table series that holds for all matching series, and perhaps for others.
-func (q *querier) where(matchers []*labels.Matcher) string {
-	where := period{prometheus.DayEnd(q.period.start), prometheus.DayEnd(q.period.end)}.condition("day")
-	for _, m := range matchers {
-		switch {
-		case m.Matches("") || !utf8.ValidString(m.Value):
-		case m.Type == labels.MatchEqual:
-			where += " AND " + q.column(m.Name) + " = " + q.literal(m.Value)
-		case m.Type == labels.MatchRegexp && len(m.SetMatches()) > 0:
-			where += " AND " + q.column(m.Name) + " IN (" + q.literals(m.SetMatches()) + ")"
-		case m.Type == labels.MatchRegexp && plainPattern.MatchString(m.Value):
-			where += " AND " + q.column(m.Name) + " REGEXP " + q.literal("^(?s:"+m.Value+")$")
-		}
-	}
-	return where
-}
-
 // errEnough ends a statement that has found as much as was asked for.
 var errEnough = errors.New("enough series were found")
 
 // findSeries returns the matching series in no order. It stops at limit, unless that is 0.
 func (q *querier) findSeries(matchers []*labels.Matcher, limit int) (found []*series, err error) {
-	columns, where := "name, id, labels, day, day", q.where(matchers)
+	where, err := q.where(matchers)
+	if err != nil {
+		return nil, err
+	}
+	columns := "name, id, labels, day, day"
 	if q.period.length() > 2*prometheus.Day && limit == 0 { // each series then has so many rows that grouping pays
 		columns, where = "name, id, CAST(labels AS STRING), min(day), max(day)", where+" GROUP BY 1, 2, 3"
 	}
@@ -143,8 +117,12 @@ func (q *querier) distinct(expression string, matchers []*labels.Matcher) ([]str
 	for _, m := range matchers {
 		columns += ", " + q.column(m.Name)
 	}
+	where, err := q.where(matchers)
+	if err != nil {
+		return nil, err
+	}
 	found := map[string]bool{}
-	err := q.read(columns, prometheus.SeriesTable, q.where(matchers), func(b *block.Block) error {
+	err = q.read(columns, prometheus.SeriesTable, where, func(b *block.Block) error {
 		for row := range b.Rows() {
 			text := b.Col(0).Raw(row)
 			wanted := len(text) > 0 && !found[string(text)]

@@ -4,16 +4,19 @@
 // Invariants:
 //   - SQL only narrows a selection. Prometheus' matchers decide (series.go).
 //   - A series has one sample for each time, whatever the order and number of its rows (samples.go).
-//   - What a request holds counts towards mysql_statement_mem_limit (memory.go).
+//   - What a request holds counts towards mysql_statement_mem_limit (memory.go), for which requests wait in turn (queue.go).
+//   - The samples that are skipped or added for speed change no answer (windows.go, iterator.go).
 //
 // Start reading at api.go.
 package promql
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"strings"
 
+	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/storage"
 
 	"dorisgo/block"
@@ -43,17 +46,24 @@ type Storage struct {
 	room int
 	// batch has the samples that were fetched last.
 	batch *batch
+	// inWindow has the periods and bytes of the current series' earlier batches that the engine still needs.
+	inWindow []batch
+	// windows are those of the query's selectors, by selectorKey.
+	windows map[**labels.Matcher]windows
 	// hasRead says that a statement has succeeded, and missing that one has found no table.
 	hasRead, missing bool
 }
 
-// NewStorage returns a Storage that the caller must close.
-func NewStorage(session *mysql.Local, find FindTable, db string) *Storage {
-	return &Storage{session: session, find: find, db: db, memory: memory{budget: session.Budget()}}
+// NewStorage returns a Storage that the caller must close. Its waits for memory end with ctx.
+func (a *API) NewStorage(ctx context.Context, session *mysql.Local, db string) *Storage {
+	return &Storage{session: session, find: a.Find, db: db, memory: memory{ctx: ctx, budget: session.Budget(), queue: &a.queue, user: session.User()}}
 }
 
-// Close gives back the request's memory.
-func (s *Storage) Close() { s.memory.give(s.memory.held) }
+// Close gives back the request's memory. The Storage may be used again afterwards.
+func (s *Storage) Close() {
+	s.batch, s.inWindow, s.windows = nil, nil, nil
+	s.memory.reset()
+}
 
 // Querier implements storage.Queryable.
 func (s *Storage) Querier(start, end int64) (storage.Querier, error) {

@@ -15,14 +15,11 @@ func withinDomains(t *bepb.QueryTable, in *duck.TableInput) bool {
 	return !t.Plain && t.Blocks == nil && t.Parts == nil && in.Files == nil && in.Runs == nil
 }
 
-// maxPickedBytes bounds the estimated rows that bypass the engine, which cuts larger results into pieces.
-const maxPickedBytes = 4 << 20
-
-// pickWithoutEngine returns the result of a query that only picks columns of a few rows, or nil if the query needs
-// the engine. Planning 100 columns takes the engine many times as long as the scan takes to find a row.
+// pickWithoutEngine returns the result of a query that only picks columns, or nil if the query needs the engine.
+// Planning 100 columns takes the engine many times as long as the scan takes to find a row, and so does passing a row through it.
 func pickWithoutEngine(q *duck.Query, picks []int32) *duck.TableInput {
 	in := &q.Tables[0]
-	if len(picks) == 0 || len(picks) != len(q.Types) || in.Blocks != nil || in.Rows != nil || in.Feed != nil && in.Feed.RowBytes > maxPickedBytes {
+	if len(picks) == 0 || len(picks) != len(q.Types) || in.Blocks != nil || in.Rows != nil {
 		return nil
 	}
 	result, columns := &duck.TableInput{}, make([]int, len(picks))
@@ -39,8 +36,11 @@ func pickWithoutEngine(q *duck.Query, picks []int32) *duck.TableInput {
 	return result
 }
 
-// maxSortedRows bounds the rows that are sorted without the engine.
-const maxSortedRows = 4096
+// These bound the rows that are sorted without the engine.
+const (
+	maxSortedRows  = 4096
+	maxSortedBytes = 4 << 20
+)
 
 // sortWithoutEngine is pickWithoutEngine for the first rows by an integer or a time. Ties keep the order of the scan.
 func sortWithoutEngine(ctx context.Context, q *duck.Query, by *bepb.SortedPicks) (*duck.TableInput, error) {
@@ -50,12 +50,12 @@ func sortWithoutEngine(ctx context.Context, q *duck.Query, by *bepb.SortedPicks)
 	}
 	// The engine gives the units of a longer feed to several threads.
 	typ := in.Columns[by.Key].Type
-	if in.Feed.Rows > maxSortedRows || in.Feed.Units > 2 || typ.Kind > value.BigInt && typ.Kind != value.DateTime {
+	if in.Feed.Rows > maxSortedRows || in.Feed.RowBytes > maxSortedBytes || in.Feed.Units > 2 || typ.Kind > value.BigInt && typ.Kind != value.DateTime {
 		return nil, nil
 	}
 	rows := block.New(q.Types)
 	for b, err := range in.Feed.Blocks(ctx, len(in.Columns)) {
-		if err != nil || rows.Bytes()+b.Bytes() > maxPickedBytes || b.Col(int(by.Key)).NullCount() > 0 {
+		if err != nil || rows.Bytes()+b.Bytes() > maxSortedBytes || b.Col(int(by.Key)).NullCount() > 0 {
 			return nil, err
 		}
 		rows.AppendBlock(b)

@@ -297,12 +297,15 @@ func (e *Executor) sendRelation(ctx context.Context, in *duck.TableInput, pins p
 	if err := send(&bepb.QueryChunk{Columns: schema.ToPB(in.Columns)}); err != nil {
 		return err
 	}
+	var scratch block.Block
 	for b, err := range then(in.HotRows(), in.Feed.Blocks(ctx, len(in.Columns))) {
 		if err != nil {
 			return err
 		}
-		if err := send(&bepb.QueryChunk{Block: block.AppendEncoded(nil, b)}); err != nil {
-			return err
+		for piece := range pieces(b, &scratch) {
+			if err := send(&bepb.QueryChunk{Block: block.AppendEncoded(nil, piece)}); err != nil {
+				return err
+			}
 		}
 	}
 	if len(in.Files)+len(in.Runs) == 0 {

@@ -3,6 +3,7 @@ package exec
 import (
 	"cmp"
 	"context"
+	"iter"
 	"log/slog"
 	"math"
 
@@ -54,7 +55,8 @@ func decoding(take func(*block.Block) error) sender {
 // to another replica until then. send must not keep a chunk.
 func (e *Executor) sendCopy(ctx context.Context, r *bepb.QueryRequest, send sender) (copied bool, err error) {
 	head := &bepb.QueryChunk{Columns: schema.ToPB(picked(r))}
-	piece, chunk := block.New(value.Types(picked(r))), &bepb.QueryChunk{}
+	var scratch block.Block
+	chunk := &bepb.QueryChunk{}
 	copied, err = e.copyRows(ctx, r, func(b *block.Block) error {
 		if head != nil {
 			if err := send(head); err != nil {
@@ -62,10 +64,7 @@ func (e *Executor) sendCopy(ctx context.Context, r *bepb.QueryRequest, send send
 			}
 			head = nil
 		}
-		step := max(1, b.Rows()/(1+b.Bytes()/pieceBytes))
-		for from := 0; from < b.Rows(); from += step {
-			piece.Reset()
-			piece.AppendRange(b, from, min(from+step, b.Rows()))
+		for piece := range pieces(b, &scratch) {
 			chunk.Block = block.AppendEncoded(chunk.Block[:0], piece)
 			if err := send(chunk); err != nil {
 				return err
@@ -77,6 +76,24 @@ func (e *Executor) sendCopy(ctx context.Context, r *bepb.QueryRequest, send send
 		err = send(head)
 	}
 	return copied, err
+}
+
+// pieces cuts a block into those of about pieceBytes. It may yield scratch, or b itself.
+func pieces(b, scratch *block.Block) iter.Seq[*block.Block] {
+	return func(yield func(*block.Block) bool) {
+		step := max(1, b.Rows()/(1+b.Bytes()/pieceBytes))
+		if step >= b.Rows() {
+			yield(b)
+			return
+		}
+		for from := 0; from < b.Rows(); from += step {
+			scratch.Reuse(b.Types())
+			scratch.AppendRange(b, from, min(from+step, b.Rows()))
+			if !yield(scratch) {
+				return
+			}
+		}
+	}
 }
 
 // picked are the columns that a request picks.

@@ -95,6 +95,7 @@ const maxCopiedDocuments = 32 << 10
 // addScan adds the rows of a scan to a relation.
 func (f *fragment) addScan(ctx context.Context, in *duck.TableInput, scan *tablescan.Scan) error {
 	q := tablescan.Query{Relations: len(f.request.Tables), Blocking: f.request.Blocking, Background: f.request.Background}
+	q.Picks = len(f.request.PicksWithinDomains) > 0
 	d, err := scan.Divide(ctx, q)
 	if err != nil {
 		return f.blame(f.pins, err)

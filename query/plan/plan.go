@@ -108,6 +108,7 @@ func Make(view func(func(*meta.State)), q *Query) (_ *Plan, err error) {
 	if p.Request.Sql == "" {
 		for _, part := range p.Request.Tables[0].Parts {
 			part.Query.ResultTypes = p.Request.ResultTypes
+			part.Query.PicksWithinDomains = q.Statement.PicksWithinDomain()
 		}
 	}
 	if err := p.check(); err != nil {

@@ -187,6 +187,9 @@ func (s *solver) compare(l *expr.Node, o domain.Order, r *expr.Node) domain.Colu
 	if l.IsConstant() {
 		l, o, r = r, o.Swapped(), l
 	}
+	if d := s.solveRemainder(l, o, r); d != nil {
+		return d
+	}
 	return s.solve(l, o, []*expr.Node{r}, domain.Intersection)
 }
 

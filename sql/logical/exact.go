@@ -52,6 +52,9 @@ func (s *solver) neverNull(x *expr.Node) bool {
 	if sum := s.t.partSumOf(x); sum != nil {
 		return s.neverNull(sum.date)
 	}
+	if column, _, ok := s.remainderOf(x); ok {
+		return s.neverNull(column)
+	}
 	c, trend, ok := s.trend(x)
 	if !ok {
 		return false

@@ -69,6 +69,8 @@ type Query struct {
 	Blocking bool
 	// Background leaves no file to the engine, whose own scans cannot be throttled.
 	Background bool
+	// Picks says that it returns the rows of a Reader as they are. Those of the engine would have to be converted one by one.
+	Picks bool
 }
 
 // OrdersJoins reports whether the engine needs statistics to plan the query. For two relations, their sizes are enough.
@@ -139,6 +141,9 @@ func (s *Scan) readerIsFaster(files map[*source][]*Unit, e estimate, q Query) bo
 	most := selective
 	if len(s.filters) > 0 && s.filters[0].listed {
 		most = selectiveByList
+	}
+	if q.Picks && !slow && (most == selectiveByList || e.share > selectiveByList) {
+		return true
 	}
 	if e.share <= most && converted <= rows/convertCost && e.testedBytes*float64(rows) <= float64(s.cache.limit()) {
 		return true

@@ -7,11 +7,14 @@ import (
 	"io"
 	"math"
 	"net/http"
+	"time"
 
 	"github.com/klauspost/compress/snappy"
 	"github.com/prometheus/prometheus/model/histogram"
 	"github.com/prometheus/prometheus/model/labels"
 	writev2 "github.com/prometheus/prometheus/prompb/io/prometheus/write/v2"
+	engine "github.com/prometheus/prometheus/promql"
+	"github.com/prometheus/prometheus/promql/parser"
 	"github.com/prometheus/prometheus/storage"
 	"google.golang.org/protobuf/encoding/protowire"
 
@@ -25,7 +28,9 @@ type database struct {
 	storage.Storage
 	name, writeURL string
 	session        *mysql.Local
-	find           promql.FindTable
+	api            *promql.API
+	// statement is that of the last query.
+	statement *parser.EvalStmt
 }
 
 func (d *database) Close() error {
@@ -35,9 +40,32 @@ func (d *database) Close() error {
 
 // Querier gives each query a Storage of its own, as the API does.
 func (d *database) Querier(start, end int64) (storage.Querier, error) {
-	s := promql.NewStorage(d.session, d.find, d.name)
+	s := d.api.NewStorage(context.Background(), d.session, d.name)
+	if d.statement != nil {
+		s.Prepare(d.statement)
+	}
 	q, err := s.Querier(start, end)
 	return querier{q, s}, err
+}
+
+// preparingEngine tells a database each statement, as the API does, so that the suite meets the shortcuts.
+type preparingEngine struct{ *engine.Engine }
+
+func (e preparingEngine) NewInstantQuery(ctx context.Context, q storage.Queryable, opts engine.QueryOpts, text string, at time.Time) (engine.Query, error) {
+	query, err := e.Engine.NewInstantQuery(ctx, q, opts, text, at)
+	return prepared(q, query, err)
+}
+
+func (e preparingEngine) NewRangeQuery(ctx context.Context, q storage.Queryable, opts engine.QueryOpts, text string, start, end time.Time, step time.Duration) (engine.Query, error) {
+	query, err := e.Engine.NewRangeQuery(ctx, q, opts, text, start, end, step)
+	return prepared(q, query, err)
+}
+
+func prepared(q storage.Queryable, query engine.Query, err error) (engine.Query, error) {
+	if err == nil {
+		q.(*database).statement = query.Statement().(*parser.EvalStmt)
+	}
+	return query, err
 }
 
 type querier struct {

@@ -73,14 +73,14 @@ func TestSuite(t *testing.T) {
 	defer server.Close()
 
 	databases := 0
-	engine := promqltest.NewTestEngine(t, false, 0, promqltest.DefaultMaxSamplesPerQuery)
-	promqltest.RunBuiltinTestsWithStorage(t, engine, func(t testing.TB) storage.Storage {
+	preparing := preparingEngine{promqltest.NewTestEngine(t, false, 0, promqltest.DefaultMaxSamplesPerQuery)}
+	promqltest.RunBuiltinTestsWithStorage(t, preparing, func(t testing.TB) storage.Storage {
 		session, err := node.MySQL.Open(t.Context(), mysql.Login{User: "root", Remote: server.Listener.Addr()})
 		if err != nil {
 			t.Fatal(err)
 		}
 		databases++
 		name := fmt.Sprint("suite", databases)
-		return &database{name: name, writeURL: server.URL + "/prometheus/" + name + "/api/v1/write", session: session, find: node.PromQL().Find}
+		return &database{name: name, writeURL: server.URL + "/prometheus/" + name + "/api/v1/write", session: session, api: node.PromQL()}
 	})
 }

@@ -327,6 +327,29 @@ func TestRandomPruning(t *testing.T) {
 	}
 }
 
+// TestRandomRemainders checks the domains of conditions that pick the same part of each period.
+func TestRandomRemainders(t *testing.T) {
+	t.Parallel()
+	eachSeed(t, func(t *testing.T, seed uint64) {
+		p := newPruner(t, seed)
+		p.zone = pick(p.dice, time.UTC, time.UTC, p.zone)
+		for range 25 {
+			remainder := "microseconds_diff($, '{2024-01-01|2024-01-30 12:00:00.5|1969-12-31 23:59:59.000001|2024-01-01 09:00:00+09:00}') % {3600000000|1800000001|86400000000|1000|0|-3600000000}"
+			sql := "SELECT count(*) FROM p WHERE $ {BETWEEN '2024-01-28' AND '2024-04-01'|< '2024-02-29 12:00:00'|BETWEEN '1969-12-01' AND '1970-02-01'|> '2024-01-01'} AND {||NOT} (" +
+				remainder + " {<|<|<=|=|<>|>|>=} {0|1|-1|500000|1200000000|1800000000|3600000000|0.5})"
+			p.check(strings.ReplaceAll(p.expand(sql), "$", p.expand("{t|u|z|d}")))
+		}
+	})
+	p := newPruner(t, 0)
+	p.zone = time.UTC
+	tr, err := p.translate("SELECT t FROM p WHERE t BETWEEN '2024-01-01' AND '2024-01-02 00:01:00' AND microseconds_diff(t, '2020-01-01') % 86400000000 < 300000000", true)
+	must(t, err)
+	const want = "t in {[2024-01-01 00:00:00, 2024-01-01 00:04:59], [2024-01-02 00:00:00, 2024-01-02 00:01:00]}"
+	if got := tr.Tables[0].Domain.Describe(p.table.Stored()); got != want || !tr.Whole().DomainDecides {
+		t.Errorf("got %s, which decides: %t", got, tr.Whole().DomainDecides)
+	}
+}
+
 // TestDomains shows how narrow the domains are, in New York. Each line is a condition on p, or a statement.
 func TestDomains(t *testing.T) {
 	p := newPruner(t, 0)

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -103,6 +104,7 @@ func TestPrometheus(t *testing.T) {
 		"samples": promSamples, "matchers": promMatchers, "parameters": promParameters, "privileges": promPrivileges, "refusals": promRefusals, "kills": promKills,
 		"zones": promZones, "order": promErasureOrder, "periods": promPeriods,
 		"erasures": func(m metrics) { promErasures(m, dir) },
+		"panels":   func(m metrics) { promPanels(m, &memory) },
 		"batches":  func(m metrics) { promBatches(m, &memory) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -448,6 +450,29 @@ func promBatches(m metrics, memory *atomic.Int64) {
 	}
 }
 
+// promPanels asks for graphs whose samples exceed the memory, alone and all at once.
+func promPanels(m metrics, memory *atomic.Int64) {
+	points := map[int64]float64{}
+	for second := range int64(10_000) {
+		points[second] = 1
+	}
+	for i := range 4 {
+		m.write(204, "", m.series("g", points, "n", fmt.Sprint(i)))
+	}
+	memory.Store(256 << 10) // a query may have 8,192 samples, or 5,461 points
+	graph := func(status int, want, query string, step int) {
+		m.ask(status, want, "query_range", "query", query, "start", fmt.Sprint(m.midnight+100), "end", fmt.Sprint(m.midnight+9900), "step", fmt.Sprint(step))
+	}
+	graph(200, `"4"]]`, "count(timestamp(g))", 100)
+	graph(200, `"1"]]`, "sum(g) / sum(g)", 14)
+	m.ask(422, "select fewer series", "query", "query", "sum_over_time(g[3h] offset -3h)")
+	var panels sync.WaitGroup
+	for range 12 {
+		panels.Go(func() { graph(200, `"100"]]`, `sum_over_time(g{n="0"}[100s])`, 100) })
+	}
+	panels.Wait()
+}
+
 // TestPromQLWatchesTheHeap runs alone, since all tests share the heap. Without the watch, each large query takes over a gigabyte.
 func TestPromQLWatchesTheHeap(t *testing.T) {
 	effort.Needs(t, effort.Full)
@@ -475,14 +500,26 @@ func TestPromQLWatchesTheHeap(t *testing.T) {
 	join := func(label, number string) string {
 		return fmt.Sprintf(` * on () group_left (%s) label_replace(%s == %s %% 50, %[1]q, "$1", "n", "(.*)")`, label, steadily, number)
 	}
+	graph := func(status int, want, query string) {
+		m.ask(status, want, "query_range", "query", "count("+query+")", "start", fmt.Sprint(m.midnight), "end", fmt.Sprint(m.midnight+4999), "step", "1")
+	}
+	var done atomic.Bool
+	var innocent sync.WaitGroup
+	innocent.Go(func() {
+		for !done.Load() {
+			graph(200, `"50"]]`, steadily+join("a", "1"))
+		}
+	})
 	for _, query := range []string{
 		`count_values("v", last_over_time(steady{n=~"[012]"}[2h]) * 5000 + time())`,
 		"count_over_time(brief[1s]) + 1",
 		steadily + join("a", "time()") + join("b", "time() % 7"),
 	} {
 		freeHeap()
-		m.ask(422, "memory grew", "query_range", "query", "count("+query+")", "start", fmt.Sprint(m.midnight), "end", fmt.Sprint(m.midnight+4999), "step", "1")
+		graph(422, "memory grew", query)
 	}
+	done.Store(true)
+	innocent.Wait()
 
 	freeHeap()
 	m.killAfter(func() { // another request's memory must not end an ordinary query
