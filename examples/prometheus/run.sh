@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # A Prometheus scrapes dorisgo and sends the samples back to it, as in docs/prometheus.md. Then the script asks
-# dorisgo for those samples in PromQL and in SQL, and checks the answers.
+# dorisgo for those samples in PromQL and in SQL, and checks the answers. Last, backfill.py sends Prometheus' files.
 #
-# It needs prometheus in PATH, release 2.40 or later. Both servers and their data are removed at the end.
+# It needs python3, prometheus and promtool in PATH, release 2.40 or later. Both servers and their data are removed at the end.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 bin=${DORISGO_BIN:-$root/bin/dorisgo}
@@ -73,3 +73,11 @@ GROUP BY s.job ORDER BY s.job"
 printf '\n-- SQL\n%s\n' "$query"
 sql -o table -e "$query"
 [ "$(sql -o csv -e "$query" | xargs)" = 'job,availability backend,1 frontend,1' ] || fail "SQL does not say that both jobs were always up"
+
+echo
+echo "-- Prometheus' own files, sent as history"
+kill "${pids[0]}" && wait "${pids[0]}"
+pids=("${pids[@]:1}")
+promtool tsdb dump "$dir/prometheus" | "$root/examples/prometheus/backfill.py" "$api/write" prometheus:secret origin=files
+copied() { [[ $(promql 'count(up{origin="files"} == 1) == 2') == *'"value"'* ]]; }
+await "the history did not arrive" copied
