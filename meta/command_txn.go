@@ -323,6 +323,9 @@ func (s *State) commit(c *txn.Commit) (Result, error) {
 		if t, err = s.commitShadowed(t, c); err == nil && t.Witnessed() && t.Group.Restored {
 			s.noteFound(t)
 		}
+		if err == nil {
+			s.forgetSeries(table, t, c.Partitions)
+		}
 		return txnResult(t), err
 	}
 	t, err := s.book.Commit(c, placement{s})

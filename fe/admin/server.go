@@ -244,6 +244,24 @@ func (s *request) changeForLoads(ctx context.Context, commands ...meta.Command) 
 	return nil
 }
 
+// AwaitErasure follows a statement that has erased rows of a table. If backends remember rows of it, it waits until they know.
+func (s *Server) AwaitErasure(ctx context.Context, user *access.User, t *meta.Table) error {
+	if !t.HoldsSeries() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ChangeTimeout)
+	defer cancel()
+	r := &request{s, user}
+	if s.Catalog.FeatureLevel() < meta.SeriesEpochLevel {
+		return r.changeForLoads(ctx, &meta.RaiseTableEpoch{TableID: t.ID})
+	}
+	if err := s.Catalog.CatchUp(ctx, true); err != nil {
+		return err
+	}
+	r.awaitBackends(ctx)
+	return nil
+}
+
 // catalogWait is how long a change waits for a backend to learn of it.
 const catalogWait = 5 * time.Second
 

@@ -217,7 +217,7 @@ func (s *request) truncate(ctx context.Context, st *ddl.TruncateTable) error {
 		return err
 	}
 	s.WarnOfKeptHistory(s.user, t, Named(t, st.Partitions))
-	return s.ForgetSeries(ctx, s.user, t)
+	return s.AwaitErasure(ctx, s.user, t)
 }
 
 // inNewEpoch has partitions replaced. The new epoch makes BEs seal the groups of before, and the

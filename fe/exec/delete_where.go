@@ -9,6 +9,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/change"
 	"dorisgo/fe/dispatch"
+	"dorisgo/fe/series"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/query/plan"
@@ -50,7 +51,7 @@ func (up *updater) deleteWhere(ctx context.Context, u *boundUpdate, w *output) e
 		return doriserr.New(doriserr.Analysis, "delete predicate on value column only supports Unique table with merge-on-write enabled "+
 			"and Duplicate table, but Table[%s] is an Aggregate table.", t.Name)
 	}
-	if err := up.srv.Admin.CheckSeriesDelete(t, predicate); err != nil {
+	if err := series.CheckDelete(up.srv.Admin.Catalog.View, t, predicate); err != nil {
 		return err
 	}
 	item := &bepb.LoadItem{
@@ -78,7 +79,7 @@ func (up *updater) deleteWhere(ctx context.Context, u *boundUpdate, w *output) e
 
 func (up *updater) sendDelete(ctx context.Context, u *boundUpdate, item *bepb.LoadItem, w *output) error {
 	reply, err := up.loader.send(ctx, u.table, item)
-	err = cmp.Or(err, up.srv.Admin.ForgetSeries(ctx, up.user, u.table)) // a DELETE that was killed may have been committed
+	err = cmp.Or(err, up.srv.Admin.AwaitErasure(ctx, up.user, u.table)) // a DELETE that was killed may have been committed
 	if err != nil {
 		return err
 	}

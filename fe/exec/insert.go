@@ -234,7 +234,7 @@ func (in *inserter) store(ctx context.Context, p *insertPlan, st *statement, fro
 	in.takeRiders(ctx, p, st, mode, rows, w.conn)
 	reply, err := in.handOver(ctx, p, st, mode, rows, &res, w)
 	if err == nil && p.header.Overwrite {
-		err = in.srv.Admin.ForgetSeries(ctx, in.user, p.table)
+		err = in.srv.Admin.AwaitErasure(ctx, in.user, p.table)
 	}
 	if err != nil {
 		return 0, err

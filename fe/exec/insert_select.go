@@ -8,6 +8,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/change"
 	"dorisgo/fe/dispatch"
+	"dorisgo/fe/series"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/insert"
@@ -36,6 +37,9 @@ func (in *inserter) insertSelect(ctx context.Context, p *insertPlan, st *stateme
 	tr, err := in.translator.translate(ctx, st.text, q, env)
 	if err == nil {
 		err = p.target.CheckWidth(len(tr.Columns))
+	}
+	if err == nil && p.header.Overwrite {
+		err = series.CheckOverwrite(in.srv.Admin.Catalog.View, p.table, tr.Tables)
 	}
 	if err != nil {
 		return 0, err
@@ -87,7 +91,7 @@ func (in *inserter) insertOnBackend(ctx context.Context, p *insertPlan, st *stat
 	}
 	b, err := in.storeOnBackend(ctx, p, st, tr, zoned.Now)
 	if err == nil && p.header.Overwrite {
-		err = in.srv.Admin.ForgetSeries(ctx, in.user, p.table)
+		err = in.srv.Admin.AwaitErasure(ctx, in.user, p.table)
 	}
 	if err != nil {
 		return 0, err

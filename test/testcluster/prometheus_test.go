@@ -66,7 +66,7 @@ func (m metrics) writeUntilKnown(s prompb.TimeSeries) {
 		m.write(204, "", s)
 		return m.first("SELECT count(*) FROM series") == rows
 	}
-	if !poll(m.t, time.Minute, isKnown) { // the leader raises the epoch once more after a DELETE
+	if !poll(m.t, time.Minute, isKnown) {
 		m.t.Fatal("each write stores the labels again")
 	}
 }
@@ -325,6 +325,30 @@ func promPeriods(m metrics) {
 		m.is("sum(count_over_time(m[9d] offset -3d)) or vector(0)", c.left)
 		m.script("DROP TABLE series\nDROP TABLE samples")
 	}
+	m.write(204, "", hourly...)
+	m.script("CREATE TABLE copy LIKE series\nINSERT INTO copy SELECT * FROM series")
+	for _, c := range []struct {
+		zone, source string
+		refused      bool
+	}{
+		{"UTC", "series WHERE day < '{day} 12:00:00'", true},
+		{"UTC", "copy WHERE day <= '{day} 23:59:59'", true},
+		{"UTC", "series WHERE NOT (day BETWEEN '{day} 12:00:00' AND '{day} 23:59:59.999')", true},
+		{"Asia/Tokyo", "series WHERE date(day) < '{day}'", true},
+		{"UTC", "series WHERE day < '{day} 12:00:00' UNION ALL SELECT * FROM series WHERE day >= '{day} 12:00:00'", false},
+		{"UTC", "series WHERE day NOT BETWEEN '{day} 12:00:00' AND '{day} 13:00:00'", false},
+		{"UTC", "series WHERE date(day) <= '{day}'", false},
+		{"UTC", "copy WHERE day > '{day} 12:00:00'", false},
+		{"UTC", "copy WHERE day < '{day}'", false},
+	} {
+		m.exec("SET time_zone = '" + c.zone + "'")
+		_, err := m.rows("INSERT OVERWRITE TABLE series SELECT * FROM " + strings.ReplaceAll(c.source, "{day}", day))
+		if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "could hide earlier samples") {
+			m.t.Errorf("%+v: got %v", c, err)
+		}
+	}
+	m.is("sum(count_over_time(m[9d] offset -3d))", 24)
+	m.script("DROP TABLE series\nDROP TABLE samples\nDROP TABLE copy")
 	// No Prometheus has written to these tables. PromQL reads only a series whose day is an instant, as in a restored dump.
 	m.exec("SET time_zone = 'UTC'")
 	for _, c := range []struct {

@@ -1,0 +1,46 @@
+package meta
+
+import (
+	"testing"
+
+	"dorisgo/meta/txn"
+)
+
+// walkSeries commits a DELETE and a load, each twice, and returns by how much the table's epoch has risen.
+func walkSeries(w historyWalk, claim string) uint64 {
+	w.send(&ClaimNames{TableID: w.table().ID, Sent: claim})
+	before := w.table().Epoch
+	for rows := range int64(2) {
+		p, on := w.table().Partitions[0], []int64{w.owner.BackendID}
+		commit := CommitTxn{TxnID: w.open(w.table()).ID, Owner: w.owner, Partitions: []txn.PartitionCommit{{
+			PartitionID: p.ID, Tablets: []txn.TabletCommit{{TabletID: p.Tablets[0].ID, Rows: rows, Backends: on}},
+		}}}
+		epoch := w.table().Epoch
+		w.send(new(commit))
+		if w.table().Epoch > epoch && w.s.CatalogIndex() != w.s.index {
+			w.t.Error("backends would not hear of the epoch")
+		}
+		w.send(new(commit))
+	}
+	return w.table().Epoch - before
+}
+
+func seriesLog(t *testing.T) [][]byte {
+	w := newHistoryWalk(t)
+	walkSeries(w, "series")
+	return w.log
+}
+
+func TestADeleteRaisesTheEpochOfSeries(t *testing.T) {
+	for _, c := range []struct {
+		level uint32
+		claim string
+		want  uint64
+	}{{SeriesEpochLevel, "series", 1}, {SeriesEpochLevel, "samples", 0}, {SeriesEpochLevel - 1, "series", 0}} {
+		w := newHistoryWalk(t)
+		w.s.featureLevel = c.level
+		if got := walkSeries(w, c.claim); got != c.want {
+			t.Errorf("%+v: the epoch has risen by %d", c, got)
+		}
+	}
+}
