@@ -78,6 +78,8 @@ func history() iter.Seq[[]byte] {
 	}
 }
 
+func (s *metricSource) historyName() string { return "prometheus history " + s.name }
+
 // compareHistories is compareMetrics for graphs of a month and a year.
 func compareHistories(ctx context.Context, todo []*metricSource, out, log io.Writer) error {
 	done, err := measureEach(ctx, todo, log, func(s *metricSource) (*dashboard, error) { return s.measureHistory(ctx) })

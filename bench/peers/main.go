@@ -52,12 +52,13 @@ func run(ctx context.Context) error {
 	viewed := slices.DeleteFunc(slices.Clone(sources), func(s *source) bool { return !wanted.MatchString(s.String()) })
 	searched := slices.DeleteFunc(slices.Clone(logSources), func(s *logSource) bool { return !wanted.MatchString(s.String()) })
 	graphed := slices.DeleteFunc(slices.Clone(metricSources), func(s *metricSource) bool { return !wanted.MatchString(s.String()) })
+	aged := slices.DeleteFunc(slices.Clone(metricSources), func(s *metricSource) bool { return !wanted.MatchString(s.historyName()) })
 	compareQueries := func() error {
 		return errors.Join(compareDashboards(ctx, viewed, os.Stdout, os.Stderr), compareLogs(ctx, searched, os.Stdout, os.Stderr),
-			compareMetrics(ctx, graphed, os.Stdout, os.Stderr), compareHistories(ctx, graphed, os.Stdout, os.Stderr))
+			compareMetrics(ctx, graphed, os.Stdout, os.Stderr), compareHistories(ctx, aged, os.Stdout, os.Stderr))
 	}
 	switch {
-	case len(todo)+len(viewed)+len(searched)+len(graphed) == 0:
+	case len(todo)+len(viewed)+len(searched)+len(graphed)+len(aged) == 0:
 		return fmt.Errorf("-only %s matches nothing: -list prints the names", *only)
 	case *duration <= 0:
 		return errors.New("-duration must be positive")
@@ -75,6 +76,9 @@ func run(ctx context.Context) error {
 		}
 		for _, s := range graphed {
 			fmt.Println(s)
+		}
+		for _, s := range aged {
+			fmt.Println(s.historyName())
 		}
 		return nil
 	case len(todo) == 0:

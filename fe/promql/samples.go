@@ -83,17 +83,10 @@ func (s *samples) settle() {
 		if len(s.floats) > 0 {
 			s.runs = append(s.runs, s.floats)
 		}
-		slices.SortFunc(s.runs, func(a, b []engine.FPoint) int { return cmp.Compare(a[0].T, b[0].T) })
-		s.floats, s.runs = slices.Concat(s.runs...), nil
+		s.floats, s.runs = joinRuns(s.runs), nil
 	}
 	if !increases(s.floats) {
-		slices.SortFunc(s.floats, func(a, b engine.FPoint) int {
-			if a.T != b.T {
-				return cmp.Compare(a.T, b.T)
-			}
-			// The bits put 0 before -0, and NaN before a stale marker.
-			return cmp.Or(cmp.Compare(b.F, a.F), cmp.Compare(int64(math.Float64bits(b.F)), int64(math.Float64bits(a.F))))
-		})
+		slices.SortFunc(s.floats, compareFloats)
 		s.floats = slices.CompactFunc(s.floats, func(a, b engine.FPoint) bool { return a.T == b.T })
 	}
 	slices.SortFunc(s.histograms, func(a, b engine.HPoint) int {
@@ -103,6 +96,33 @@ func (s *samples) settle() {
 		return strings.Compare(b.H.TestExpression(), a.H.TestExpression())
 	})
 	s.histograms = slices.CompactFunc(s.histograms, func(a, b engine.HPoint) bool { return a.T == b.T })
+}
+
+// compareFloats orders samples by time, and the greatest of a time first.
+func compareFloats(a, b engine.FPoint) int {
+	if a.T != b.T {
+		return cmp.Compare(a.T, b.T)
+	}
+	// The bits put 0 before -0, and NaN before a stale marker.
+	return cmp.Or(cmp.Compare(b.F, a.F), cmp.Compare(int64(math.Float64bits(b.F)), int64(math.Float64bits(a.F))))
+}
+
+// joinRuns returns the samples of all runs, which are in order if each run is. It sorts only those of runs that overlap.
+func joinRuns(runs [][]engine.FPoint) []engine.FPoint {
+	slices.SortFunc(runs, func(a, b []engine.FPoint) int { return cmp.Compare(a[0].T, b[0].T) })
+	all := slices.Concat(runs...)
+	for start := 0; len(runs) > 0; {
+		n, end, latest := 0, start, runs[0][0].T
+		for ; n < len(runs) && runs[n][0].T <= latest; n++ {
+			end += len(runs[n])
+			latest = max(latest, runs[n][len(runs[n])-1].T)
+		}
+		if n > 1 {
+			slices.SortFunc(all[start:end], compareFloats)
+		}
+		start, runs = end, runs[n:]
+	}
+	return all
 }
 
 func increases(floats []engine.FPoint) bool {
