@@ -46,6 +46,7 @@ func (s *State) answer(c Command, t *commandType) *answer {
 	if len(s.erasures) > 0 {
 		s.recordErasures()
 	}
+	s.book.Archive()
 	res.Index = s.index
 	return &answer{res, decision(err)}
 }

@@ -137,7 +137,7 @@ func (s *State) restoreRecord(rec *metapb.SnapshotRecord, img *txn.Image, first 
 		}
 		s.requests[v.Requests.GetFrontend()] = r
 	case *metapb.SnapshotRecord_Txn:
-		img.Txns = append(img.Txns, txnFromPB(v.Txn))
+		img.AddTxn(txnFromPB(v.Txn))
 	case *metapb.SnapshotRecord_Finished:
 		f := v.Finished
 		img.Finished = append(img.Finished, txn.FinishedImage{DBID: f.GetDbId(), TxnID: f.GetTxnId(), Since: f.GetSince()})

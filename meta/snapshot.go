@@ -173,7 +173,7 @@ func (s *Snapshot) writeCatalog(w *recordWriter) {
 
 func (s *Snapshot) writeTxns(w *recordWriter) {
 	s.txns.Sort()
-	for _, t := range s.txns.Txns {
+	for t := range s.txns.AllTxns() {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Txn{Txn: txnToPB(t)}})
 	}
 	for _, f := range s.txns.Finished {

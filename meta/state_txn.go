@@ -35,6 +35,14 @@ func (s *State) doubtful(t *txn.Txn) *txn.Txn {
 // Txns are the records of a database (0: of all) by id, for SHOW: see txn.Txn.Loads.
 func (s *State) Txns(dbID int64) []*txn.Txn { return s.book.All(dbID) }
 
+// TxnRecords can be searched after the lock is released.
+func (s *State) TxnRecords() txn.Records { return s.book.Records() }
+
+// TxnsByLabel is txn.Book.AllByLabel.
+func (s *State) TxnsByLabel(dbID int64, label string) []*txn.Txn {
+	return s.book.AllByLabel(dbID, label)
+}
+
 // TxnScope names a transaction's table, a dropped one too. What is forgotten has no
 // name.
 func (s *State) TxnScope(t *txn.Txn) Scope {

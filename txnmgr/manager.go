@@ -74,8 +74,9 @@ type Manager struct {
 	newUnanswered chan struct{}
 }
 
-// A transaction that has ended takes about keptTxnItems times keptItemBytes of memory, and each member of a shared commit one more item.
-const keptItemBytes, keptTxnItems = 88, 8
+// A transaction that has ended takes about keptTxnItems times keptItemBytes of memory, each member of a shared commit
+// keptMemberItems more, and a label that a client has chosen its length. TestCommitsFitIntoMemory checks that.
+const keptItemBytes, keptTxnItems, keptMemberItems = 17, 8, 3
 
 // New returns a Manager without duties.
 func New(cfg Config) *Manager {
@@ -120,14 +121,14 @@ func (m *Manager) Commit(ctx context.Context, c *meta.CommitTxn, wait time.Durat
 // keptBy returns the table of a commit, and how many items of memory the commit leaves.
 func (m *Manager) keptBy(c *meta.CommitTxn) (tableID int64, items int) {
 	if d := c.Draft; d != nil {
-		return d.TableID, keptTxnItems + d.Members.Len()
+		return d.TableID, keptTxnItems + keptMemberItems*d.Members.Len()
 	}
 	m.cfg.Node.View(func(s *meta.State) {
 		if t := s.Txn(c.TxnID); t != nil {
-			tableID = t.TableID
+			tableID, items = t.TableID, t.ChosenLabelBytes()/keptItemBytes
 		}
 	})
-	return tableID, keptTxnItems
+	return tableID, keptTxnItems + items
 }
 
 // Finish is the second phase of a PRECOMMITTED transaction: a commit continues as

@@ -262,7 +262,7 @@ func TestOrdersFollowRounds(t *testing.T) {
 	for backends, most := range map[int]float64{3: 0.25, 30: 2.5} {
 		synctest.Test(t, func(t *testing.T) {
 			const commits = 600
-			c := newScaled(t, backends, 100, 10)
+			c := newScaled(t, backends, 100, 10, 0)
 			c.load(commits)
 			if got := float64(c.orders.Load()) / commits; got > most {
 				t.Errorf("%d backends: %.2f orders for a commit, want at most %.2f", backends, got, most)
@@ -275,7 +275,7 @@ func TestOrdersFollowRounds(t *testing.T) {
 // partition has published it, with or without rows, so a query finds the version. No other backend gets an order.
 func TestALoneCommitWaitsForNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newScaled(t, 30, 1, 4)
+		c := newScaled(t, 30, 1, 4, 0)
 		table, rng := c.tables[0], rand.New(rand.NewPCG(1, 1))
 		var holders []int64
 		c.View(func(s *meta.State) { holders = s.PartitionBackends(table.Partitions[0].ID) })

@@ -57,7 +57,7 @@ type scaledBackend struct {
 }
 
 // newScaled starts a leader. Each tablet has three replicas, on backends chosen at random.
-func newScaled(tb testing.TB, backends, tables, buckets int) *scaled {
+func newScaled(tb testing.TB, backends, tables, buckets int, memory int64) *scaled {
 	c := &scaled{tb: tb, st: meta.New(), proposals: make(chan *proposal, backends+tables), backends: map[int64]*scaledBackend{}}
 	c.do(&meta.InitCluster{ClusterID: "c", MetaEpoch: 1})
 	c.do(&meta.RaiseFeatureLevel{Level: meta.FeatureLevel})
@@ -83,7 +83,7 @@ func newScaled(tb testing.TB, backends, tables, buckets int) *scaled {
 			Props:   meta.Properties{ReplicationNum: 3}, Partitions: []*meta.Partition{p},
 		}}).ID))
 	}
-	c.m = New(Config{Node: c, Orders: c, Logger: slog.New(slog.DiscardHandler)})
+	c.m = New(Config{Node: c, Orders: c, Memory: memory, Logger: slog.New(slog.DiscardHandler)})
 	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
 	wg.Go(func() { c.runLog(ctx) })
@@ -208,16 +208,21 @@ func (c *scaled) beat(ctx context.Context, id int64) {
 // commit begins a transaction, and commits one row into a table. The begin takes no entry of its own.
 func (c *scaled) commit(t *meta.Table, n int64, rng *rand.Rand) {
 	id := c.do(&meta.BeginTxn{DBID: t.DBID, TableID: t.ID, TableEpoch: t.Epoch, SchemaVersion: t.SchemaVersion, Label: fmt.Sprint("l", n), TimeoutMs: 600_000}).ID
+	commit := oneRow(t, rng)
+	commit.TxnID = id
+	if out, err := c.m.Commit(context.Background(), commit, time.Minute); err != nil || out.State != txn.Visible {
+		c.tb.Errorf("transaction %d is %s: %v", id, out.State, err)
+	}
+}
+
+func oneRow(t *meta.Table, rng *rand.Rand) *meta.CommitTxn {
 	p := t.Partitions[0]
 	tablet := p.Tablets[rng.IntN(len(p.Tablets))]
 	tc := txn.TabletCommit{TabletID: tablet.ID, Rows: 1}
 	for _, r := range tablet.Replicas {
 		tc.Backends = append(tc.Backends, r.BackendID)
 	}
-	commit := &meta.CommitTxn{TxnID: id, LoadedRows: 1, Small: true, Partitions: []txn.PartitionCommit{{PartitionID: p.ID, Tablets: []txn.TabletCommit{tc}}}}
-	if out, err := c.m.Commit(context.Background(), commit, time.Minute); err != nil || out.State != txn.Visible {
-		c.tb.Errorf("transaction %d is %s: %v", id, out.State, err)
-	}
+	return &meta.CommitTxn{LoadedRows: 1, Small: true, Partitions: []txn.PartitionCommit{{PartitionID: p.ID, Tablets: []txn.TabletCommit{tc}}}}
 }
 
 // load makes so many commits, with one client for each table.
@@ -251,7 +256,7 @@ func BenchmarkLeader(b *testing.B) {
 		{3, 10, 100}, {30, 10, 100}, {300, 10, 100}, {3, 100, 100}, {30, 100, 100}, {300, 100, 100}, {3, 10, 1}, {300, 10, 1},
 	} {
 		b.Run(fmt.Sprintf("backends=%d/buckets=%d/tables=%d", size.backends, size.buckets, size.tables), func(b *testing.B) {
-			c := newScaled(b, size.backends, size.tables, size.buckets)
+			c := newScaled(b, size.backends, size.tables, size.buckets, 0)
 			b.ResetTimer()
 			before := processTime(b)
 			c.load(b.N)

@@ -8,6 +8,7 @@ import (
 	"dorisgo/client"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/test/effort"
 )
 
 // cells are the rows of a result, a NULL as its two characters.
@@ -185,5 +186,31 @@ func TestCancelLoad(t *testing.T) {
 	}
 	if r := must(t, run, "SHOW TRANSACTION WHERE status = 'ABORTED'"); len(r.Rows) != 3 {
 		t.Errorf("%d aborted loads, want 3", len(r.Rows))
+	}
+}
+
+func TestShowTransactionKeepsTheNewest(t *testing.T) {
+	effort.Needs(t, effort.Broad)
+	w, run := startAsRoot(t)
+	raiseLevel(t, w)
+	must(t, run, "CREATE DATABASE db", "USE db", `CREATE TABLE t (id INT) PROPERTIES ("replication_num" = "1")`)
+	var table *meta.Table
+	var be *meta.Backend
+	w.View(func(st *meta.State) { table, be = st.Tables(0)[0], st.Backends()[0] })
+	var last txn.Member
+	for i := range 196 {
+		d := &txn.Draft{ID: txn.RandomDraftID(), TableID: table.ID, TableIndex: table.ModIndex}
+		for k := range txn.MaxMembers {
+			last = txn.Member{RequestID: [16]byte{0xff, byte(i), byte(k), byte(k >> 8)}, Source: txn.InsertStreaming}
+			d.Members = d.Members.Append(last)
+		}
+		w.do(t, &meta.CommitTxn{Draft: d, Small: true, Owner: txn.Owner{BackendID: be.ID, BootEpoch: be.BootEpoch, OwnerEpoch: 1}})
+	}
+	rows := must(t, run, "SHOW TRANSACTION WHERE status = 'visible'").Rows
+	if len(rows) != 200_000 || *rows[len(rows)-1][1] != last.Label() {
+		t.Errorf("%d rows, of which the last is %s", len(rows), *rows[len(rows)-1][1])
+	}
+	if got := cells(must(t, run, "SHOW WARNINGS")); len(got) != 1 || !strings.Contains(got[0][2], "only the newest 200000") {
+		t.Errorf("the warnings are %q", got)
 	}
 }

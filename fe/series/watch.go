@@ -2,7 +2,6 @@ package series
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"dorisgo/fe/upkeep"
@@ -20,7 +19,7 @@ const watchRound = 2 * time.Second
 func Watch(ctx context.Context, node upkeep.Node) {
 	handled := map[int64]bool{} // by transaction id
 	for range retry.Every(ctx, watchRound) {
-		var statements []*txn.Txn
+		var statements func() []*txn.Txn
 		var last bool
 		node.View(func(st *meta.State) {
 			statements = statementsOnSeries(st)
@@ -28,7 +27,7 @@ func Watch(ctx context.Context, node upkeep.Node) {
 		})
 		earlier, raised := handled, map[int64]bool{}
 		handled = map[int64]bool{}
-		for _, t := range statements {
+		for _, t := range statements() {
 			if !earlier[t.ID] && !raised[t.TableID] {
 				_, err := node.Propose(ctx, &meta.RaiseTableEpoch{TableID: t.TableID})
 				if err != nil {
@@ -45,18 +44,24 @@ func Watch(ctx context.Context, node upkeep.Node) {
 	}
 }
 
-// statementsOnSeries returns the committed transactions of SQL statements on tables of series.
-func statementsOnSeries(st *meta.State) (found []*txn.Txn) {
-	for _, db := range st.Databases() {
-		if !slices.ContainsFunc(st.Tables(db.ID), (*meta.Table).HoldsSeries) {
-			continue
+// statementsOnSeries returns a search for the committed transactions of SQL statements on tables of series. The search needs no lock.
+func statementsOnSeries(st *meta.State) func() []*txn.Txn {
+	var records txn.Records
+	tables := map[int64]bool{}
+	for _, t := range st.Tables(0) {
+		if t.HoldsSeries() {
+			tables[t.ID] = true
 		}
-		for _, t := range st.Txns(db.ID) {
-			table := st.Table(t.TableID)
-			if (t.State == txn.Committed || t.State == txn.Visible) && t.Source == txn.InsertStreaming && t.Group == nil && table != nil && table.HoldsSeries() {
+	}
+	if len(tables) > 0 {
+		records = st.TxnRecords()
+	}
+	return func() (found []*txn.Txn) {
+		for t := range records.Where(func(h txn.Head) bool { return !h.Group && tables[h.TableID] }) {
+			if (t.State == txn.Committed || t.State == txn.Visible) && t.Source == txn.InsertStreaming {
 				found = append(found, t)
 			}
 		}
+		return found
 	}
-	return found
 }

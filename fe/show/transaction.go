@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,29 +43,8 @@ func showTransaction(_ context.Context, s *request, st *ddl.Show) (*Result, erro
 	}
 	label, byLabel := st.Where.Equal("label")
 	id, byID := st.Where.Equal("id")
-	var all []*txn.Txn
-	losses := map[int64]string{}
 	if db != nil { // a virtual one has no transactions
-		mine := s.user.Rights()
-		s.Catalog.View(func(state *meta.State) {
-			all = slices.DeleteFunc(candidates(state, db.ID, id, label), func(t *txn.Txn) bool { return !mine.Allow(priv.Load, state.TxnScope(t)) })
-			for _, t := range all {
-				if t.Group != nil && t.Group.Lost {
-					losses[t.ID] = lossText(state, t)
-				}
-			}
-		})
-	}
-	byStatus := !slices.ContainsFunc(st.Where.Columns(nil), func(c string) bool { return !strings.EqualFold(c, "status") })
-	for _, record := range all {
-		if byStatus && !st.Where.Match(transactionColumn(record)) {
-			continue // a record may have a thousand members, and they have one status
-		}
-		for t := range record.Loads() {
-			if (!byLabel || t.Label == label) && st.Where.Match(transactionColumn(t)) {
-				r.Rows = append(r.Rows, transactionRow(t, losses[t.ID]))
-			}
-		}
+		r.Rows = s.transactionRows(db.ID, st, id, label)
 	}
 	switch {
 	case len(r.Rows) == 0 && byLabel:
@@ -76,23 +56,71 @@ func showTransaction(_ context.Context, s *request, st *ddl.Show) (*Result, erro
 	return r, nil
 }
 
+// maxTransactionRows bounds the memory of SHOW TRANSACTION. A frontend may know millions.
+const maxTransactionRows = 200_000
+
+func (s *request) transactionRows(dbID int64, st *ddl.Show, id, label string) (rows [][]string) {
+	_, byLabel := st.Where.Equal("label")
+	byStatus := !slices.ContainsFunc(st.Where.Columns(nil), func(c string) bool { return !strings.EqualFold(c, "status") })
+	onlyOpen := byStatus && !st.Where.Match(transactionColumn(&txn.Txn{State: txn.Visible}))
+	mine, allowed, omitted := s.user.Rights(), map[int64]bool{}, 0
+	for record := range s.candidates(dbID, id, label, onlyOpen) {
+		if byStatus && !st.Where.Match(transactionColumn(record)) {
+			continue // a record may have a thousand members, and they have one status
+		}
+		if _, known := allowed[record.TableID]; !known {
+			s.Catalog.View(func(state *meta.State) { allowed[record.TableID] = mine.Allow(priv.Load, state.TxnScope(record)) })
+		}
+		if !allowed[record.TableID] {
+			continue
+		}
+		loss := ""
+		if record.Group != nil && record.Group.Lost {
+			s.Catalog.View(func(state *meta.State) { loss = lossText(state, record) })
+		}
+		for t := range record.Loads() {
+			if (!byLabel || t.Label == label) && st.Where.Match(transactionColumn(t)) {
+				rows = append(rows, transactionRow(t, loss))
+			}
+		}
+		if extra := len(rows) - maxTransactionRows; extra > 0 {
+			clear(rows[:extra])
+			rows, omitted = rows[extra:], omitted+extra
+		}
+	}
+	if omitted > 0 {
+		s.user.Warn(fmt.Sprintf("only the newest %d transactions are shown, and %d older ones are not: ask for an id or a label", len(rows), omitted))
+	}
+	return rows
+}
+
 // candidates are the transactions of a database, or only the one with an id if that is a number. Clients poll
-// for one until it is visible, and a walk through all would hold up the commits. A label narrows them too.
-func candidates(state *meta.State, dbID int64, id, label string) []*txn.Txn {
+// for one until it is visible, so that takes no walk through all. A label narrows them too.
+func (s *request) candidates(dbID int64, id, label string, onlyOpen bool) iter.Seq[*txn.Txn] {
 	n, err := strconv.ParseInt(id, 10, 64)
-	if t := state.TxnByLabel(dbID, label); err != nil && t != nil && t.DraftID != 0 {
-		return []*txn.Txn{t} // a draft takes only labels that are new
+	var found []*txn.Txn
+	var all txn.Records
+	s.Catalog.View(func(state *meta.State) {
+		switch t := state.TxnByLabel(dbID, label); {
+		case err == nil:
+			if t := state.Txn(n); t != nil && t.ID == n && t.DBID == dbID && !t.Unnamed() {
+				found = append(found, t)
+			}
+		case t != nil && t.DraftID != 0:
+			found = append(found, t) // a draft takes only labels that are new
+		case label != "":
+			found = state.TxnsByLabel(dbID, label)
+		default:
+			all = state.TxnRecords()
+		}
+	})
+	if err == nil || label != "" {
+		return slices.Values(found)
 	}
-	if err != nil && label != "" {
-		return slices.DeleteFunc(state.Txns(dbID), func(t *txn.Txn) bool { return t.Label != label })
+	if onlyOpen {
+		all = all.Open()
 	}
-	if err != nil {
-		return state.Txns(dbID)
-	}
-	if t := state.Txn(n); t != nil && t.ID == n && t.DBID == dbID && !t.Unnamed() {
-		return []*txn.Txn{t}
-	}
-	return nil
+	return all.Where(func(h txn.Head) bool { return h.DBID == dbID })
 }
 
 // transactionColumn gives a transaction's values to a WHERE.

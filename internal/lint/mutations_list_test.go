@@ -91,7 +91,7 @@ var mutations = []mutation{
 	{"small-commits: writers wait for far replicas that lag", "txnmgr/progress.go", `time.Since(owed.since) > maxLag`, `false`, "test/sim", "TestWritersWaitForFarReplicasThatLag"},
 	{"small-commits: the answer waits for the publish", "txnmgr/manager.go", `(!small || s.Readable(t, published.in(s, m.cfg.Zone)))`, `len(published) >= 0`, "test/sim", "TestASmallLoadWaitsForItsPublish"},
 	{"small-commits: a full disk publishes what is visible", "storage/publish.go", ` && !p.readersAwait()`, ``, "storage", "TestAVisibleVersionIsPublishedOnAFullDisk"},
-	{"drafts: a request has one transaction", "meta/txn/draft.go", `b.requests[request] == 0 && labels[label] == 0`, `len(labels) >= 0`, "meta", "TestARefusedDraftChangesNothing"},
+	{"drafts: a request has one transaction", "meta/txn/draft.go", `b.begunBy(request) == 0 && labels[label] == 0 && !b.archive.hasChosen(dbID, label)`, `len(labels) >= 0`, "meta", "TestARefusedDraftChangesNothing"},
 	{"drafts: a forgotten request is not stored again", "meta/txn/draft.go", `max(b.forgottenBefore, b.clock-DraftLifeMs)`, `b.clock-DraftLifeMs`, "meta", "TestARefusedDraftChangesNothing"},
 	{"drafts: a begin finds a committed draft", "fe/rpc/txn.go", `Committed: t.DraftID != 0`, `Committed: false`, "test/sim", "TestDraftsMeetFaults"},
 	{"drafts: a forgotten draft leaves the outcome unknown", "groupcommit/draft.go", `!tx.Committed && f.MadeFSM < tx.ForgottenBefore`, `false`, "test/sim", "TestDraftsMeetFaults"},

@@ -1,7 +1,6 @@
 package txn
 
 import (
-	"cmp"
 	"iter"
 	"maps"
 	"slices"
@@ -19,7 +18,11 @@ type Book struct {
 	// forgottenBefore is 0 below the feature level of drafts.
 	forgottenBefore int64
 
-	txns     map[int64]*Txn
+	// txns has the transactions that are not in the archive. requests, drafts and the labels of dbs name only those.
+	txns    map[int64]*Txn
+	archive *archive
+	// settling are the ids that the next Archive looks at.
+	settling []int64
 	requests map[[16]byte]int64
 	// drafts maps a DraftID to its transaction, for as long as txns has that.
 	drafts map[int64]int64
@@ -67,6 +70,7 @@ type dbBook struct {
 
 // queue has finished transactions, oldest first.
 type queue struct {
+	// entries is only appended to, shortened or replaced, so an Image can share it.
 	entries []finished
 	// labels counts each member of a shared commit.
 	labels int
@@ -133,7 +137,7 @@ func DefaultLimits() Limits {
 // NewBook is an empty Book whose first transaction id is 1.
 func NewBook() *Book {
 	return &Book{
-		nextID: 1, txns: map[int64]*Txn{}, requests: map[[16]byte]int64{}, dbs: map[int64]*dbBook{},
+		nextID: 1, archive: newArchive(), txns: map[int64]*Txn{}, requests: map[[16]byte]int64{}, dbs: map[int64]*dbBook{},
 		undecided: map[int64]struct{}{}, committed: map[int64]struct{}{}, groups: map[int64]map[int64]struct{}{},
 		open: map[tableBackend][]int64{}, pins: map[int64]pin{}, parts: map[int64]*partition{}, leases: map[int64]struct{}{},
 		windows: map[int64]*window{}, inWAL: map[int64]map[int64]struct{}{}, drafts: map[int64]int64{}, lacking: map[*partition]struct{}{},
@@ -162,38 +166,91 @@ func (b *Book) Get(id int64) *Txn {
 
 // record is what the Book keeps under the id of a transaction or of a draft, or nil.
 func (b *Book) record(id int64) *Txn {
-	if IsDraftID(id) {
-		id = b.drafts[id]
+	switch {
+	case !IsDraftID(id):
+		return b.find(id)
+	case b.drafts[id] != 0:
+		return b.txns[b.drafts[id]]
 	}
-	return b.txns[id]
+	return b.archive.byDraft(id)
+}
+
+// find is the record under a transaction's id, or nil.
+func (b *Book) find(id int64) *Txn {
+	if t := b.txns[id]; t != nil {
+		return t
+	}
+	return b.archive.get(id)
+}
+
+// Archive packs the transactions that have settled. It changes no answer of the Book, and is called between commands,
+// so that a rule finds a transaction that it has just changed in txns.
+func (b *Book) Archive() {
+	for _, id := range b.settling {
+		// One whose label a later transaction has taken stays, since the archive would find it by that label.
+		if t := b.txns[id]; t != nil && t.settled() && (t.Label == "" || b.db(t.DBID).labels[t.Label] == id) {
+			b.unname(t)
+			b.remove(t)
+			b.archive.add(t)
+		}
+	}
+	b.settling = b.settling[:0]
 }
 
 // Gone reports whether a transaction was decided, is forgotten, and no replica
 // needs anything of it any more: it was aborted, or it is durable on every one.
-func (b *Book) Gone(id int64) bool { return id > 0 && id < b.nextID && b.txns[id] == nil }
+func (b *Book) Gone(id int64) bool {
+	return id > 0 && id < b.nextID && b.txns[id] == nil && !b.archive.has(id)
+}
 
 // ByLabel is the newest transaction with a label, nil if there is none.
 func (b *Book) ByLabel(dbID int64, label string) *Txn {
-	if d := b.dbs[dbID]; d != nil && d.labels[label] != 0 {
-		return b.txns[d.labels[label]]
+	if t := b.recordByLabel(dbID, label); t != nil {
+		return t
 	}
 	return b.memberByLabel(dbID, label)
 }
 
-// ByRequest is the transaction that a request began, nil if there is none.
-func (b *Book) ByRequest(id [16]byte) *Txn { return b.Get(b.requests[id]) }
+func (b *Book) recordByLabel(dbID int64, label string) *Txn {
+	if d := b.dbs[dbID]; d != nil && d.labels[label] != 0 {
+		return b.txns[d.labels[label]]
+	}
+	if found := b.archive.byLabel(dbID, label); len(found) > 0 {
+		return found[len(found)-1]
+	}
+	return nil
+}
 
-// All are the records of a database (0: of all) in id order: see Txn.Loads. It
-// walks and sorts everything: for SHOW only.
-func (b *Book) All(dbID int64) []*Txn {
-	var out []*Txn
+// AllByLabel are the records of a database that have a label, in id order. It walks those that are not settled.
+func (b *Book) AllByLabel(dbID int64, label string) []*Txn {
+	all := b.archive.byLabel(dbID, label)
 	for _, t := range b.txns {
-		if !t.Forgotten && !t.Unnamed() && (dbID == 0 || t.DBID == dbID) {
-			out = append(out, t)
+		if t.Label == label && t.DBID == dbID && !t.Forgotten && !t.Unnamed() {
+			all = append(all, t)
 		}
 	}
-	slices.SortFunc(out, func(a, b *Txn) int { return cmp.Compare(a.ID, b.ID) })
-	return out
+	slices.SortFunc(all, byID)
+	return all
+}
+
+// ByRequest is the transaction that a request began, nil if there is none.
+func (b *Book) ByRequest(id [16]byte) *Txn {
+	if begun := b.begunBy(id); begun != 0 {
+		return b.Get(begun)
+	}
+	return nil
+}
+
+func (b *Book) begunBy(request [16]byte) int64 {
+	if id := b.requests[request]; id != 0 {
+		return id
+	}
+	return b.archive.byRequest(request)
+}
+
+// All are the records of a database (0: of all) in id order: see Txn.Loads. It unpacks all of them, unlike Records.
+func (b *Book) All(dbID int64) []*Txn {
+	return slices.Collect(b.Records().Where(func(h Head) bool { return dbID == 0 || h.DBID == dbID }))
 }
 
 // Committed are the records that wait to become VISIBLE, in id order.
@@ -294,6 +351,9 @@ func (b *Book) insert(t *Txn) {
 		b.requests[t.RequestID] = t.ID
 	}
 	b.index(t, 1)
+	if t.settled() {
+		b.settling = append(b.settling, t.ID)
+	}
 }
 
 // unname removes a transaction's labels and request ids from the maps.
@@ -315,9 +375,16 @@ func (b *Book) remove(t *Txn) {
 
 // replace puts a new object in a transaction's place and keeps the indexes.
 func (b *Book) replace(old, t *Txn) {
+	if b.txns[t.ID] == nil && b.archive.has(t.ID) {
+		b.archive.remove(old)
+		b.insert(old)
+	}
 	b.index(old, -1)
 	b.txns[t.ID] = t
 	b.index(t, 1)
+	if t.settled() {
+		b.settling = append(b.settling, t.ID)
+	}
 }
 
 // index adds (sign 1) or removes (sign -1) a transaction in the indexes that

@@ -8,7 +8,7 @@ func (b *Book) CopyOpen() *Book {
 	c := &Book{
 		clock: b.clock, term: b.term, termMs: b.termMs, nextID: b.nextID, unreconciled: b.unreconciled,
 		undecided: maps.Clone(b.undecided), committed: maps.Clone(b.committed), leases: maps.Clone(b.leases),
-		txns: map[int64]*Txn{}, groups: map[int64]map[int64]struct{}{}, parts: map[int64]*partition{}, lacking: map[*partition]struct{}{},
+		archive: newArchive(), txns: map[int64]*Txn{}, groups: map[int64]map[int64]struct{}{}, parts: map[int64]*partition{}, lacking: map[*partition]struct{}{},
 	}
 	keep := func(ids map[int64]struct{}) {
 		for id := range ids {

@@ -8,6 +8,7 @@
 // then one file for each decision: begin.go, commit.go, abort.go, takeover.go,
 // publish.go, release.go, tick.go, labels.go. copies.go has the groups with a witness,
 // ahead.go the transactions that a commit begins.
+// archive.go keeps the finished ones small.
 // token.go says what a client's token is, window.go how long it is kept.
 //
 // A small default INSERT (off_mode) has no begin of its own. One command begins and commits

@@ -59,7 +59,7 @@ func (b *Book) DraftExpired(madeFSM int64) bool {
 }
 
 // HasDraft reports whether a draft was committed, and its transaction is still known or needed by a replica.
-func (b *Book) HasDraft(id int64) bool { return b.drafts[id] != 0 }
+func (b *Book) HasDraft(id int64) bool { return b.drafts[id] != 0 || b.archive.byDraft(id) != nil }
 
 // BeginDraft opens the transaction of a draft, with what r says of its table and owner. The caller must commit
 // or Withdraw the transaction in the same Apply.
@@ -96,7 +96,9 @@ func (b *Book) admitDraft(d *Draft, dbID int64, lim *Limits) error {
 	if db := b.dbs[dbID]; db != nil {
 		labels = db.labels
 	}
-	free := func(request [16]byte, label string) bool { return b.requests[request] == 0 && labels[label] == 0 }
+	free := func(request [16]byte, label string) bool {
+		return b.begunBy(request) == 0 && labels[label] == 0 && !b.archive.hasChosen(dbID, label)
+	}
 	ok := n > 0 || free(d.GroupID, GroupLabel(d.GroupID))
 	requests := make(map[[16]byte]struct{}, n)
 	for _, m := range d.Members.known() {

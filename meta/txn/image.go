@@ -3,6 +3,7 @@ package txn
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"slices"
 )
 
@@ -15,14 +16,42 @@ type Image struct {
 	NextID int64
 	// ForgottenBefore is Book.ForgottenBefore.
 	ForgottenBefore int64
-	// Txns are all transactions, forgotten ones included.
+	// Txns are the transactions that are not packed, forgotten ones included. AllTxns has the others too.
 	Txns []*Txn
+	// segments are those of the Book, and added has what AddTxn has packed.
+	segments []segment
+	added    *archive
+	// queues become Finished in Sort.
+	queues []queueImage
 	// Finished is the queue of labels that may be given up, oldest first
 	// within a database.
 	Finished   []FinishedImage
 	Partitions []PartitionImage
 	// Held are the tokens, in commit order within a table.
 	Held []*Held
+}
+
+type queueImage struct {
+	dbID    int64
+	entries []finished
+}
+
+// AllTxns yields all transactions in id order.
+func (img *Image) AllTxns() iter.Seq[*Txn] {
+	return inOrder(img.Txns, img.segments, func(Head) bool { return true })
+}
+
+// AddTxn adds a transaction to an image that is being read. It packs a settled one at once, since all of them
+// might not fit into memory otherwise.
+func (img *Image) AddTxn(t *Txn) {
+	if img.added == nil {
+		img.added = newArchive()
+	}
+	if t.settled() && t.ID > 0 && t.ID <= img.NextID-int64(t.size()) && !img.added.has(t.ID) {
+		img.added.add(t)
+	} else {
+		img.Txns = append(img.Txns, t)
+	}
 }
 
 // FinishedImage is an entry of a database's queue of finished transactions.
@@ -52,16 +81,13 @@ type MissingImage struct {
 func (b *Book) Image() *Image {
 	img := &Image{
 		Clock: b.clock, Term: b.term, TermMs: b.termMs, NextID: b.nextID, ForgottenBefore: b.forgottenBefore,
-		Txns: make([]*Txn, 0, len(b.txns)), Partitions: make([]PartitionImage, 0, len(b.parts)),
+		Partitions: make([]PartitionImage, 0, len(b.parts)),
 	}
-	for _, t := range b.txns {
-		img.Txns = append(img.Txns, t)
-	}
+	records := b.Records()
+	img.Txns, img.segments = records.open, records.segments
 	for id, d := range b.dbs {
 		for _, q := range d.queues() {
-			for _, f := range q.entries {
-				img.Finished = append(img.Finished, FinishedImage{id, f.txnID, f.since})
-			}
+			img.queues = append(img.queues, queueImage{id, q.entries})
 		}
 	}
 	for id, p := range b.parts {
@@ -92,7 +118,15 @@ func (p *partition) image(id int64) PartitionImage {
 // Sort brings the image into the one order in which it is written, so that
 // equal Books give equal bytes.
 func (img *Image) Sort() {
-	slices.SortFunc(img.Txns, func(a, b *Txn) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(img.Txns, byID)
+	slices.SortStableFunc(img.queues, func(a, b queueImage) int { return cmp.Compare(a.dbID, b.dbID) })
+	for _, q := range img.queues {
+		img.Finished = slices.Grow(img.Finished, len(q.entries))
+		for _, f := range q.entries {
+			img.Finished = append(img.Finished, FinishedImage{q.dbID, f.txnID, f.since})
+		}
+	}
+	img.queues = nil
 	slices.SortStableFunc(img.Finished, func(a, b FinishedImage) int {
 		return cmp.Or(cmp.Compare(a.DBID, b.DBID), cmp.Compare(a.Since, b.Since))
 	})
@@ -113,14 +147,18 @@ func FromImage(img *Image) (*Book, error) {
 	b := NewBook()
 	b.clock, b.term, b.termMs, b.nextID = img.Clock, img.Term, img.TermMs, img.NextID
 	b.forgottenBefore = img.ForgottenBefore
-	for _, t := range img.Txns {
-		if t.ID <= 0 || t.ID > b.nextID-int64(t.size()) || b.txns[t.ID] != nil {
+	b.archive = cmp.Or(img.added, b.archive)
+	for t := range img.AllTxns() {
+		if t.ID <= 0 || t.ID > b.nextID-int64(t.size()) || b.txns[t.ID] != nil || b.archive.has(t.ID) {
 			return nil, fmt.Errorf("transaction id %d is repeated or not below the next id %d", t.ID, b.nextID)
 		}
 		b.insert(t)
+		if later := b.archive.byLabel(t.DBID, t.Label); len(later) > 0 && later[len(later)-1].ID > t.ID {
+			delete(b.db(t.DBID).labels, t.Label)
+		}
 	}
 	for _, f := range img.Finished {
-		t := b.txns[f.TxnID]
+		t := b.find(f.TxnID)
 		if t == nil || !t.State.Final() || t.DBID != f.DBID {
 			return nil, fmt.Errorf("finished transaction %d of database %d is unknown or not final", f.TxnID, f.DBID)
 		}
@@ -134,6 +172,7 @@ func FromImage(img *Image) (*Book, error) {
 	for _, h := range img.Held {
 		b.hold(h)
 	}
+	b.Archive()
 	return b, nil
 }
 

@@ -48,6 +48,14 @@ func (t *Txn) labelMade() bool {
 	return t.Group != nil || t.DraftID != 0 || t.Label == InsertLabel(t.RequestID) || t.Label == StreamLabel(t.RequestID)
 }
 
+// ChosenLabelBytes is the length of the label if a client has chosen it, and otherwise 0.
+func (t *Txn) ChosenLabelBytes() int {
+	if t.labelMade() {
+		return 0
+	}
+	return len(t.Label)
+}
+
 // LabelRegex is how Doris' errors state the rule of CheckLabel.
 const LabelRegex = `^[\-_A-Za-z0-9:]{1,128}$`
 

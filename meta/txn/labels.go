@@ -9,7 +9,7 @@ func (b *Book) expireLabels(d *dbBook, lim *Limits) {
 	for _, q := range d.queues() {
 		n := 0
 		for _, f := range q.entries {
-			t, age := b.txns[f.txnID], b.clock-f.since
+			t, age := b.find(f.txnID), b.clock-f.since
 			tooMany := q.canSpare(t, lim) && age >= lim.LabelGraceMs
 			if age < lim.LabelKeepMs && !tooMany {
 				break
@@ -17,8 +17,9 @@ func (b *Book) expireLabels(d *dbBook, lim *Limits) {
 			b.forget(q, t, lim)
 			n++
 		}
-		if n > 0 {
-			q.entries = slices.Clone(q.entries[n:])
+		q.entries = q.entries[n:]
+		if n > len(q.entries) { // otherwise a later append frees their room
+			q.entries = slices.Clone(q.entries)
 		}
 	}
 }
@@ -34,13 +35,13 @@ func (b *Book) CleanLabel(dbID int64, label string, lim *Limits) int {
 	if d == nil {
 		return 0
 	}
-	n := 0
+	n, named := 0, b.AllByLabel(dbID, label)
 	for _, q := range d.queues() {
-		q.entries = slices.DeleteFunc(q.entries, func(f finished) bool {
-			t := b.txns[f.txnID]
-			if label != "" && t.Label != label {
+		q.entries = slices.DeleteFunc(slices.Clone(q.entries), func(f finished) bool {
+			if label != "" && !slices.ContainsFunc(named, func(t *Txn) bool { return t.ID == f.txnID }) {
 				return false
 			}
+			t := b.find(f.txnID)
 			n += t.labelCount()
 			b.forget(q, t, lim)
 			return true
@@ -68,8 +69,12 @@ func (t *Txn) labelCount() (n int) {
 // need its publish list, the object stays, found by no label, id or request.
 func (b *Book) forget(q *queue, t *Txn, lim *Limits) {
 	q.labels -= t.size()
-	b.unname(t)
 	b.noteForgotten(t, lim)
+	if b.txns[t.ID] == nil {
+		b.archive.remove(t)
+		return
+	}
+	b.unname(t)
 	if b.pins[t.ID].partitions == 0 {
 		b.remove(t)
 		return

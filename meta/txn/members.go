@@ -118,31 +118,39 @@ func (t *Txn) member(i int) *Txn {
 // recordOf returns the only record that can have a member with this id, or nil. A short search
 // spares an index with an entry for each member.
 func (b *Book) recordOf(id int64) *Txn {
-	if len(b.drafts) == 0 || id >= b.nextID {
+	if len(b.drafts)+b.archive.drafts == 0 || id >= b.nextID {
 		return nil
 	}
-	for first := id; first > max(id-MaxMembers, 0); first-- {
+	least := max(id-MaxMembers, 0) + 1
+	archived := b.archive.lastID(least, id)
+	for first := id; first >= max(least, archived); first-- {
 		if t := b.txns[first]; t != nil {
 			return t
 		}
 	}
-	return nil
+	return b.archive.get(archived)
 }
 
 // memberByLabel finds a member by the request id that its label spells.
 func (b *Book) memberByLabel(dbID int64, label string) *Txn {
-	var id [16]byte
-	digits := labelSeparators.Replace(strings.TrimPrefix(label, insertLabelPrefix))
-	if len(b.drafts) == 0 || len(digits) != hex.EncodedLen(len(id)) {
+	id, ok := requestSpelledBy(label)
+	if !ok {
 		return nil
 	}
-	if _, err := hex.Decode(id[:], []byte(digits)); err != nil {
-		return nil
-	}
-	if t := b.ByRequest(id); t != nil && t.DBID == dbID && t.Label == label && t.DraftID != 0 {
+	if t := b.ByRequest(id); t != nil && t.DBID == dbID && t.Label == label && t.DraftID != 0 && t.Group == nil {
 		return t
 	}
 	return nil
+}
+
+// requestSpelledBy reads the request id in a label, if a server may have made that.
+func requestSpelledBy(label string) (id [16]byte, ok bool) {
+	digits := labelSeparators.Replace(strings.TrimPrefix(strings.TrimPrefix(label, insertLabelPrefix), GroupLabelPrefix))
+	if len(digits) != hex.EncodedLen(len(id)) {
+		return id, false
+	}
+	_, err := hex.Decode(id[:], []byte(digits))
+	return id, err == nil
 }
 
 var labelSeparators = strings.NewReplacer("_", "", "-", "")

@@ -60,7 +60,7 @@ func (b *Book) NextDeadline(lim *Limits) (ms int64, ok bool) {
 			}
 			oldest := q.entries[0]
 			take(oldest.since + lim.LabelKeepMs)
-			if q.canSpare(b.txns[oldest.txnID], lim) {
+			if q.canSpare(b.find(oldest.txnID), lim) {
 				take(oldest.since + lim.LabelGraceMs)
 			}
 		}
