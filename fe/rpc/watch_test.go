@@ -50,7 +50,9 @@ func (e *events) Send(ev *fepb.CatalogEvent) error {
 // watch opens a stream; ended gives its error.
 func watch(ctx context.Context, s *Server) (ch chan *fepb.CatalogEvent, ended chan error) {
 	ch, ended = make(chan *fepb.CatalogEvent), make(chan error, 1)
-	go func() { ended <- s.WatchCatalog(&fepb.WatchCatalogRequest{TakesChanges: true}, &events{ctx: ctx, ch: ch}) }()
+	go func() {
+		ended <- s.WatchCatalog(&fepb.WatchCatalogRequest{TakesChanges: true}, &events{ctx: ctx, ch: ch})
+	}()
 	return ch, ended
 }
 
