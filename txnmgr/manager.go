@@ -78,6 +78,9 @@ type Manager struct {
 // keptMemberItems more, and a label that a client has chosen its length. TestCommitsFitIntoMemory checks that.
 const keptItemBytes, keptTxnItems, keptMemberItems = 17, 8, 3
 
+// Below packedLevel, a follower may be of a release that does not pack transactions, and needs these items instead.
+const packedLevel, unpackedTxnItems, unpackedMemberItems = 7, 40, 5
+
 // New returns a Manager without duties.
 func New(cfg Config) *Manager {
 	cfg.Tick = cmp.Or(max(cfg.Tick, 0), time.Second)
@@ -120,15 +123,18 @@ func (m *Manager) Commit(ctx context.Context, c *meta.CommitTxn, wait time.Durat
 
 // keptBy returns the table of a commit, and how many items of memory the commit leaves.
 func (m *Manager) keptBy(c *meta.CommitTxn) (tableID int64, items int) {
-	if d := c.Draft; d != nil {
-		return d.TableID, keptTxnItems + keptMemberItems*d.Members.Len()
-	}
+	perTxn, perMember := keptTxnItems, keptMemberItems
 	m.cfg.Node.View(func(s *meta.State) {
-		if t := s.Txn(c.TxnID); t != nil {
+		if s.FeatureLevel() < packedLevel {
+			perTxn, perMember = unpackedTxnItems, unpackedMemberItems
+		}
+		if d := c.Draft; d != nil {
+			tableID, items = d.TableID, perMember*d.Members.Len()
+		} else if t := s.Txn(c.TxnID); t != nil {
 			tableID, items = t.TableID, t.ChosenLabelBytes()/keptItemBytes
 		}
 	})
-	return tableID, keptTxnItems + items
+	return tableID, perTxn + items
 }
 
 // Finish is the second phase of a PRECOMMITTED transaction: a commit continues as

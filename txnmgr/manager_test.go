@@ -37,25 +37,37 @@ func TestCommitIsPublished(t *testing.T) {
 }
 
 // TestCommitsArePacedToFitIntoMemory: there is room for 240 transactions, each of which stays for 180 s.
+// Below feature level 7 they need more, since a follower may be of a release that does not pack them.
 func TestCommitsArePacedToFitIntoMemory(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, 1)
-		m := New(Config{Node: c, Orders: c, Memory: 240 * keptTxnItems * keptItemBytes, Logger: slog.New(slog.DiscardHandler)})
-		defer lead(m, 1)()
-		start := time.Now()
-		for range 71 {
-			if _, err := m.Commit(t.Context(), c.begin("t1"), time.Minute); err != nil {
-				t.Fatal(err)
-			}
+	for name, tc := range map[string]struct {
+		cluster  func(*testing.T) *cluster
+		txnBytes int64
+	}{
+		"packed":   {func(t *testing.T) *cluster { return newRoundCluster(t, 2) }, 136},
+		"unpacked": {func(t *testing.T) *cluster { return newCluster(t, 1) }, 680},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { checkPacing(t, tc.cluster(t), 240*tc.txnBytes) })
+		})
+	}
+}
+
+func checkPacing(t *testing.T, c *cluster, memory int64) {
+	m := New(Config{Node: c, Orders: c, Memory: memory, Logger: slog.New(slog.DiscardHandler)})
+	defer lead(m, 1)()
+	start := time.Now()
+	for range 71 {
+		if _, err := m.Commit(t.Context(), c.begin("t1"), time.Minute); err != nil {
+			t.Fatal(err)
 		}
-		if got := time.Since(start); got != 10*time.Second {
-			t.Errorf("the ten commits after the burst took %s", got)
-		}
-		start = time.Now()
-		if _, err := m.Commit(t.Context(), c.begin("t2"), time.Minute); err != nil || time.Since(start) != 0 {
-			t.Errorf("a commit into another table took %s: %v", time.Since(start), err)
-		}
-	})
+	}
+	if got := time.Since(start); got != 10*time.Second {
+		t.Errorf("the ten commits after the burst took %s", got)
+	}
+	start = time.Now()
+	if _, err := m.Commit(t.Context(), c.begin("t2"), time.Minute); err != nil || time.Since(start) != 0 {
+		t.Errorf("a commit into another table took %s: %v", time.Since(start), err)
+	}
 }
 
 // TestCommitBeforeTheTerm commits while this FE leads and its duties have not
