@@ -89,7 +89,7 @@ func (j *Jobs) plan(ctx context.Context, job *meta.BackupJob) (*restoration, err
 	p.findExisting(st, job)
 	err = p.place(st, job.DB, j.Router.Health())
 	if err == nil && j.Beats != nil {
-		err = p.checkRoom(j.Beats())
+		err = p.checkRoom(st, job.ID, j.Beats())
 	}
 	return p, err
 }
@@ -228,7 +228,13 @@ func (p *restoration) targets(nodes []placement.Node, health router.Health) []pl
 
 // checkRoom refuses to fill a disk, which would stop the loads of all tables. A restore may leave less than
 // reservePercent of a backend's disks free only if it takes at most half of what is free now.
-func (p *restoration) checkRoom(beats map[int64]reports.Beat) error {
+//
+// A job that starts over has passed this check, and would now be refused for the space of its own earlier attempt,
+// which the backends free only once the next one has begun.
+func (p *restoration) checkRoom(st *meta.State, jobID int64, beats map[int64]reports.Beat) error {
+	if slices.ContainsFunc(st.BackupJobs(), func(job *meta.BackupJob) bool { return job.ID == jobID && job.FirstID != 0 }) {
+		return nil
+	}
 	sizes, needs := map[int64]int64{}, map[int64]int64{}
 	for _, t := range p.manifest.Tablets {
 		for _, o := range t.Objects {

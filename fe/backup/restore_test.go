@@ -56,8 +56,34 @@ func TestARestoreFillsNoDisk(t *testing.T) {
 		if err := p.place(l.State, "restored", router.Health{}); err != nil {
 			t.Fatal(err)
 		}
-		if err := p.checkRoom(map[int64]reports.Beat{l.BackendIDs[1]: {AvailBytes: c.free, TotalBytes: total}}); (err == nil) != c.fits {
+		if err := p.checkRoom(l.State, 0, map[int64]reports.Beat{l.BackendIDs[1]: {AvailBytes: c.free, TotalBytes: total}}); (err == nil) != c.fits {
 			t.Errorf("%+v: %v", c, err)
 		}
+	}
+}
+
+func TestARestoreStartsOverBesideItsEarlierAttempt(t *testing.T) {
+	l := upkeeptest.New(t, meta.FeatureLevel)
+	saved := upkeeptest.New(t, meta.FeatureLevel).Create(meta.DuplicateKeys, meta.Properties{}, -2, 0)
+	saved.Props.ReplicationNum = 3
+	tablet := &bepb.SavedTablet{Id: saved.Partitions[0].Tablets[0].ID, Objects: []*bepb.SavedObject{{Bytes: 40 << 30}}}
+	p := &restoration{manifest: &bepb.Manifest{Tablets: []*bepb.SavedTablet{tablet}}, tables: []*meta.Table{saved}, backends: map[int64]*meta.Backend{}}
+	if err := p.place(l.State, "restored", router.Health{}); err != nil {
+		t.Fatal(err)
+	}
+	l.Do(&meta.CreateRepository{Repository: meta.Repository{Name: "r"}})
+	job := l.Do(&meta.BeginBackupJob{Job: meta.BackupJob{Restore: true, DB: "restored", Repository: "r"}}).ID
+	check := func(free int64) error {
+		return p.checkRoom(l.State, job, map[int64]reports.Beat{l.BackendIDs[1]: {AvailBytes: free, TotalBytes: 100 << 30}})
+	}
+	if err := check(30 << 30); err == nil {
+		t.Error("a first attempt may fill a disk")
+	}
+	if err := check(60 << 30); err != nil {
+		t.Fatal(err)
+	}
+	l.Do(&meta.StageRestore{JobID: job, IDs: p.ids})
+	if err := check(30 << 30); err != nil { // the first attempt has written 30 GiB
+		t.Errorf("the second attempt is refused: %v", err)
 	}
 }
