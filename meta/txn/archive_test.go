@@ -154,3 +154,49 @@ func TestALabelStaysWithItsSettledTransaction(t *testing.T) {
 		t.Errorf("the label finds %+v", got)
 	}
 }
+
+// A late copy of a draft would store its rows again if any of these checks missed the archive.
+func TestPackedTransactionsRefuseTheirRepeats(t *testing.T) {
+	member := func(n byte) Member { return Member{RequestID: [16]byte{n}, Source: InsertStreaming} }
+	draft := func(id int64, m Member) *Draft { return &Draft{ID: firstDraftID + id, Members: Members(nil).Append(m)} }
+	b, lim := NewBook(), DefaultLimits()
+	b.nextID = 4
+	b.insert(&Txn{ID: 1, DBID: 1, State: Visible, DraftID: firstDraftID + 1, Members: Members(nil).Append(member(1)).Append(member(2))})
+	b.insert(&Txn{ID: 3, DBID: 1, State: Visible, RequestID: [16]byte{3}, Label: member(4).Label()})
+	b.Archive()
+	if len(b.txns) > 0 {
+		t.Fatalf("%d transactions are not packed", len(b.txns))
+	}
+	for name, d := range map[string]*Draft{"draft": draft(1, member(9)), "member": draft(2, member(2)), "request": draft(2, member(3)), "label": draft(2, member(4))} {
+		if err := b.admitDraft(d, 1, &lim); err == nil {
+			t.Errorf("a draft with the same %s is admitted", name)
+		}
+	}
+	if err := b.admitDraft(draft(2, member(9)), 1, &lim); err != nil {
+		t.Errorf("a new draft is refused: %v", err)
+	}
+	if got := b.Get(2); got == nil || got.RequestID != member(2).RequestID {
+		t.Errorf("the second member is %+v", got)
+	}
+	if b.Gone(1) || b.Gone(3) {
+		t.Error("a packed transaction counts as forgotten")
+	}
+}
+
+// After the metadata went back, an aborted transaction may prove to be visible when a later one has its label.
+func TestAnEarlierTransactionDoesNotTakeItsLabelBack(t *testing.T) {
+	b, lim := NewBook(), DefaultLimits()
+	b.nextID = 3
+	later := &Txn{ID: 2, DBID: 1, Label: "l", State: Aborted}
+	b.insert(&Txn{ID: 1, DBID: 1, Label: "l", State: Aborted})
+	b.insert(later)
+	b.Decided([]int64{1}, 1)
+	b.Archive()
+	if got := b.ByLabel(1, "l"); got != later {
+		t.Errorf("the label finds %+v", got)
+	}
+	b.forget(&queue{}, later, &lim)
+	if got := b.ByLabel(1, "l"); got != nil {
+		t.Errorf("the forgotten label finds %+v", got)
+	}
+}
