@@ -81,8 +81,11 @@ func (t *Trash) ask(ctx context.Context, via TrashKeepers, r *bepb.TrashRequest)
 		reply, err = via.Trash(ctx, t.Backend, r)
 		t.Roots = reply.GetRoots()
 	}
-	if status.Code(err) == codes.Unimplemented {
+	switch {
+	case status.Code(err) == codes.Unimplemented:
 		err = errors.New("its release is too old for that, upgrade it")
+	case doriserr.Is(err, doriserr.Unknown), doriserr.Is(err, doriserr.Timeout), doriserr.Is(err, doriserr.NoBackend):
+		err = errors.New("it does not answer") // the text of a connection's error tells a user nothing
 	}
 	if err != nil {
 		t.Err = fmt.Errorf("backend %s: %w", HostPort(t.Backend.Host, t.Backend.HeartbeatPort), err)
