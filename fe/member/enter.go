@@ -52,9 +52,10 @@ func (m *Members) Enter(ctx context.Context) error {
 
 // Waits is what Enter waits for.
 func (m *Members) Waits() string {
+	missing := m.Missing()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return cmp.Or(m.waits, "it is catching up with the others")
+	return cmp.Or(m.waits, missing, "it is catching up with the others")
 }
 
 // step polls the others once and does what follows. It returns what to wait for,

@@ -405,6 +405,9 @@ func TestAVoterThatIsNeededStays(t *testing.T) {
 		if !strings.HasPrefix(missing, "a majority of the frontends is missing, 1 of 3 answer: start ") || !strings.Contains(missing, away.name+":2") || !strings.Contains(missing, dropped.name+":2") {
 			t.Errorf("with one of three %q", missing)
 		}
+		if got := fes[leader].Waits(); got != missing {
+			t.Errorf("with one of three it waits for %q", got)
+		}
 		if err := fes[leader].node.NoLeader(); err == nil {
 			t.Error("one of three leads")
 		}

@@ -88,6 +88,8 @@ type Members struct {
 	moved map[string]string
 	// other is where another process with this one's id answered at the last poll.
 	other string
+	// silentSeeds are the addresses of the seeds that did not answer the last poll.
+	silentSeeds []string
 	// waits is what Enter waits for.
 	waits string
 }
@@ -213,21 +215,30 @@ func (m *Members) Seen(id string) (s Seen, alive bool) {
 }
 
 // Missing says which frontends to start if too few answer for one to lead. It is empty
-// if enough do.
+// if enough do, or this frontend knows no cluster yet. client/admin.OutageOf parses the text.
 func (m *Members) Missing() string {
 	voters, silent := 0, []string{}
+	unnamed := false
 	for _, r := range m.cfg.Node.Members() {
 		if !r.Voter {
 			continue
 		}
 		voters++
 		if _, alive := m.Seen(r.ID); !alive {
-			silent = append(silent, append(m.Find(r.ID), r.ID)[0])
+			addrs := m.Find(r.ID)
+			unnamed = unnamed || len(addrs) == 0
+			silent = append(silent, append(addrs, r.ID)[0])
 		}
 	}
 	answer := voters - len(silent)
-	if answer > voters/2 {
+	if voters == 0 || answer > voters/2 {
 		return ""
+	}
+	// After a restart, the addresses may be in log entries that only a leader can confirm. An id tells a user nothing.
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if unnamed && len(m.silentSeeds) == len(silent) {
+		silent = slices.Sorted(slices.Values(m.silentSeeds))
 	}
 	return fmt.Sprintf("a majority of the frontends is missing, %d of %d answer: start %s", answer, voters, strings.Join(silent, " or "))
 }
@@ -288,6 +299,7 @@ func (m *Members) poll(ctx context.Context) (found map[string]*Seen, silent []er
 	var wg sync.WaitGroup
 	found = map[string]*Seen{}
 	asked, twin := map[string]bool{}, ""
+	var silentSeeds []string
 	ask := func(addr string, seed bool) {
 		mu.Lock()
 		defer mu.Unlock()
@@ -306,6 +318,7 @@ func (m *Members) poll(ctx context.Context) (found map[string]*Seen, silent []er
 				twin = addr
 			case err != nil && seed:
 				silent = append(silent, fmt.Errorf("%s: %w", addr, err))
+				silentSeeds = append(silentSeeds, addr)
 			}
 		})
 	}
@@ -332,6 +345,7 @@ func (m *Members) poll(ctx context.Context) (found map[string]*Seen, silent []er
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.other = twin
+	m.silentSeeds = silentSeeds
 	maps.Copy(m.seen, found)
 	return found, silent
 }
