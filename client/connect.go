@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/go-sql-driver/mysql"
@@ -58,7 +59,16 @@ type UnreachableError struct {
 	Full bool
 	// Refused says that a frontend runs, and has said why it lets nobody in.
 	Refused bool
+	// Unready are the frontends that run but serve no clients, as without a leader.
+	Unready []Refusal
 	reasons []string
+}
+
+// Refusal is a frontend's reason for accepting no logins.
+type Refusal struct {
+	// Frontend is its host and MySQL port.
+	Frontend string
+	Message  string
 }
 
 func (e UnreachableError) Error() string {
@@ -71,6 +81,9 @@ func (e UnreachableError) Error() string {
 // The error numbers of a frontend that has no connection left for a user, and of an account that is locked or whose
 // password has expired.
 var fullCodes, accountCodes = []uint16{1040, 1203}, []uint16{1862, 3118, 3955}
+
+// unreadyCode is the error number of a frontend that serves no clients.
+const unreadyCode = 1053
 
 // Connect opens a session of the first frontend that lets somebody in. A wrong password or
 // database is as wrong on the others.
@@ -93,12 +106,27 @@ func Connect(ctx context.Context, frontends []Address) (*Conn, error) {
 		}
 		none.Full = none.Full || full
 		none.Refused = none.Refused || ok
-		if errors.Is(err, context.DeadlineExceeded) {
-			err = fmt.Errorf("no answer within %s: the frontend hangs or cannot be reached, or this is not its MySQL port", answerTimeout)
+		frontend := net.JoinHostPort(a.Host, strconv.Itoa(a.Port))
+		if ok && refused.Number == unreadyCode {
+			none.Unready = append(none.Unready, Refusal{frontend, refused.Message})
 		}
-		none.reasons = append(none.reasons, fmt.Sprintf("%s: %v", net.JoinHostPort(a.Host, strconv.Itoa(a.Port)), err))
+		none.reasons = append(none.reasons, frontend+": "+whyNoSession(err))
 	}
 	return nil, none
+}
+
+// whyNoSession leaves out Go's names of operations, and the address that it repeats.
+func whyNoSession(err error) string {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Sprintf("no answer within %s: the frontend hangs or cannot be reached, or this is not its MySQL port", answerTimeout)
+	}
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		return errno.Error()
+	}
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
+		return op.Err.Error()
+	}
+	return err.Error()
 }
 
 func connect(ctx context.Context, a Address) (*Conn, error) {

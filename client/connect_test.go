@@ -19,7 +19,7 @@ func TestNobodyAnswers(t *testing.T) {
 		l.Close()
 	}
 	_, err := Connect(t.Context(), all)
-	if _, ok := errors.AsType[UnreachableError](err); !ok || strings.Count(err.Error(), "connection refused") != 2 {
+	if _, ok := errors.AsType[UnreachableError](err); !ok || strings.Count(err.Error(), "connection refused") != 2 || strings.Contains(err.Error(), "dial tcp") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -3,10 +3,15 @@ package admin
 import (
 	"cmp"
 	"context"
+	"database/sql"
+	"database/sql/driver"
+	"errors"
 	"fmt"
 	"net"
 	"strconv"
 	"strings"
+
+	"github.com/go-sql-driver/mysql"
 
 	"dorisgo/client"
 )
@@ -22,7 +27,7 @@ type row map[string]string
 func ask(ctx context.Context, c Runner, stmt string, args ...any) ([]row, error) {
 	r, err := c.Run(ctx, fmt.Sprintf(stmt, args...))
 	if err != nil {
-		return nil, err
+		return nil, explain(err)
 	}
 	var out []row
 	for _, cells := range r.Rows {
@@ -35,6 +40,26 @@ func ask(ctx context.Context, c Runner, stmt string, args ...any) ([]row, error)
 		out = append(out, one)
 	}
 	return out, nil
+}
+
+// explainedError replaces a text of Go or of the driver.
+type explainedError struct {
+	text  string
+	cause error
+}
+
+func (e explainedError) Error() string { return e.text }
+func (e explainedError) Unwrap() error { return e.cause }
+
+// explain leaves a frontend's own errors as they are.
+func explain(err error) error {
+	switch {
+	case errors.Is(err, mysql.ErrInvalidConn), errors.Is(err, driver.ErrBadConn), errors.Is(err, sql.ErrConnDone):
+		return explainedError{"the connection to the frontend was lost", err}
+	case err.Error() == context.DeadlineExceeded.Error():
+		return explainedError{"the frontend has not answered in time", err}
+	}
+	return err
 }
 
 func (r row) is(column string) bool { return r[column] == "true" }

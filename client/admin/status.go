@@ -172,6 +172,9 @@ func (s *Status) judge(lost []Txn, found ...row) {
 		}
 	}
 	for _, d := range s.Databases {
+		if s.Leader == "" { // the counts are outdated, and nobody copies replicas
+			break
+		}
 		damaged := slices.ContainsFunc(found, func(r row) bool { return r["Kind"] == "damaged_tablet" && r["DbName"] == d.DB })
 		if d.Unreadable > 0 && (!damaged || slices.ContainsFunc(s.Backends, func(b Backend) bool { return !b.Alive })) {
 			add("start the backends that are down. To see the tables: dorisgo table list "+d.DB, "%d tablets of database %s have no whole replica that answers: queries of their tables fail", d.Unreadable, d.DB)

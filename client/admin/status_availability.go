@@ -38,7 +38,7 @@ func (s *Status) availability(found []row) Availability {
 	a := Availability{Reads: Nowhere, Writes: Nowhere}
 	switch {
 	case s.Leader == "" && votersUp <= voters/2:
-		a.Summary = fmt.Sprintf("Reads and writes have stopped: only %d of %d frontends can be reached, and a leader needs %d.", votersUp, voters, voters/2+1)
+		a.Summary = withoutMajority(votersUp, voters)
 		return a
 	case s.Leader == "":
 		a.Summary = "Reads and writes are waiting for the frontends to elect a leader."
@@ -76,6 +76,10 @@ func (s *Status) availability(found []row) Availability {
 		a.Summary = "Reads and writes work, and would survive the failure of any one node."
 	}
 	return a
+}
+
+func withoutMajority(up, voters int) string {
+	return fmt.Sprintf("Reads and writes have stopped: only %d of %d frontends can be reached, and a leader needs %d.", up, voters, voters/2+1)
 }
 
 func extent(failing, all int64) Extent {

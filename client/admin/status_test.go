@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/go-sql-driver/mysql"
+
 	"dorisgo/client"
 )
 
@@ -107,9 +109,13 @@ func TestWhatFillsADisk(t *testing.T) {
 func TestNoLeader(t *testing.T) {
 	for up, want := range map[bool]string{true: "election", false: "dorisgo fe recover"} {
 		s := &Status{Frontends: []Frontend{{Address: "a:9010", Alive: true}, {Address: "b:9010", Alive: up}}}
+		s.Databases = []Health{{DB: "d", Missing: 1, Unreadable: 1}}
 		s.judge(nil)
 		if !strings.Contains(s.Problems[0].Cure, want) {
 			t.Errorf("b is up: %v, %+v", up, s.Problems[0])
+		}
+		if last := s.Problems[len(s.Problems)-1]; strings.Contains(last.What, "tablets") {
+			t.Errorf("only a leader knows that %s", last.What)
 		}
 	}
 }
@@ -132,6 +138,35 @@ func TestLookAtAnOlderFrontend(t *testing.T) {
 	} {
 		if _, err := Look(t.Context(), withoutProblems{errors.New(text)}); (err != nil) != fails {
 			t.Errorf("%s: %v", text, err)
+		}
+	}
+}
+
+// leaderThatFails is a leader that cannot list the databases, in which Look searches for lost rows.
+type leaderThatFails struct{ err error }
+
+func (l leaderThatFails) Run(_ context.Context, stmt string) (*client.Result, error) {
+	switch stmt {
+	case "SHOW FRONTENDS":
+		return &client.Result{Columns: []string{"Host", "IsMaster"}, Rows: [][]*string{{new("a"), new("true")}}}, nil
+	case "SHOW DATABASES":
+		return nil, l.err
+	}
+	return &client.Result{}, nil
+}
+
+func TestWhyLostRowsAreNotKnown(t *testing.T) {
+	for cause, want := range map[error]string{
+		context.DeadlineExceeded:    "the frontend has not answered in time",
+		mysql.ErrInvalidConn:        "the connection to the frontend was lost",
+		errors.New("Access denied"): "Access denied",
+	} {
+		s, err := Look(t.Context(), leaderThatFails{cause})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := s.Problems[len(s.Problems)-1].What; got != "cannot look for lost rows: "+want {
+			t.Errorf("%v: %s", cause, got)
 		}
 	}
 }

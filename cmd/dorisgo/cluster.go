@@ -10,14 +10,12 @@ import (
 
 	"dorisgo/client"
 	"dorisgo/client/admin"
+	"dorisgo/cmd/dorisgo/output"
 )
 
 func clusterCommand() *cobra.Command {
 	c := &cobra.Command{Use: "cluster", Short: "See how a cluster is"}
-	c.AddCommand(askCluster(&cobra.Command{
-		Use: "status", Short: "Show nodes, disks and tablets on one screen, and what needs attention", Args: cobra.NoArgs,
-		Example: "  dorisgo cluster status -H db1,db2,db3",
-	}, func(ctx context.Context, s *client.Conn, _ []string) (any, error) { return found(admin.Look(ctx, s)) }),
+	c.AddCommand(statusCommand(),
 		askCluster(&cobra.Command{
 			Use: "health", Short: "Exit with 0 if the cluster is healthy, otherwise with 1 and the reasons", Args: cobra.NoArgs,
 			Example: "  until dorisgo cluster health -H db1,db2,db3; do sleep 5; done",
@@ -32,6 +30,27 @@ func clusterCommand() *cobra.Command {
 			return &admin.Verdict{Healthy: status.Healthy, Problems: status.Problems}, err
 		}))
 	return c
+}
+
+// statusCommand has a verdict even if no frontend lets it log in.
+func statusCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use: "status", Short: "Show nodes, disks and tablets on one screen, and what needs attention", Args: cobra.NoArgs,
+		Example: "  dorisgo cluster status -H db1,db2,db3", ValidArgsFunction: cobra.NoFileCompletions,
+	}
+	var l login
+	l.flags(c)
+	return output.Result(c, func(cmd *cobra.Command, _ []string) (any, error) {
+		s, err := l.connect(cmd.Context())
+		if outage := admin.OutageOf(err); outage != nil {
+			return outage, err
+		}
+		if err != nil {
+			return nil, err
+		}
+		defer s.Close()
+		return found(admin.Look(cmd.Context(), s))
+	})
 }
 
 // found is a result for askCluster: nothing beside an error.
