@@ -6,6 +6,8 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"os"
+	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,9 +32,17 @@ func webAddress(host string, p standalone.Ports) string {
 	return "http://" + net.JoinHostPort(reachable(host), strconv.Itoa(p.FEHTTP))
 }
 
+// typedCommand is how a user runs this program. After make run or make demo, it may not be installed.
+func typedCommand() string {
+	if _, err := exec.LookPath("dorisgo"); err != nil {
+		return os.Args[0]
+	}
+	return "dorisgo"
+}
+
 // greet tells a person where a standalone is.
 func greet(w io.Writer, dir, host string, p standalone.Ports) {
-	sql := "dorisgo sql"
+	sql := typedCommand() + " sql"
 	if host := reachable(host); host != "127.0.0.1" {
 		sql += " -h " + host
 	}

@@ -96,6 +96,20 @@ func (d *demo) leader(ctx context.Context, s *session) (*node, error) {
 	return nil, errors.New("no frontend is the leader: start the nodes that are down")
 }
 
+// withLeader is persist, but does not wait for a leader that too few frontends could elect.
+func (d *demo) withLeader(ctx context.Context, limit time.Duration, try func(context.Context, *session) error) error {
+	var down []string
+	for _, n := range d.frontends {
+		if !n.runs() {
+			down = append(down, n.name)
+		}
+	}
+	if len(down) > len(d.frontends)/2 {
+		return fmt.Errorf("the cluster has no leader, since most frontends are down (%s): type start", strings.Join(down, ", "))
+	}
+	return d.persist(ctx, limit, try)
+}
+
 // find returns the nodes of all names, or none.
 func (d *demo) find(ctx context.Context, names []string) (found []*node, err error) {
 	var known []string
@@ -108,7 +122,7 @@ func (d *demo) find(ctx context.Context, names []string) (found []*node, err err
 		case i >= 0:
 			n = d.nodes[i]
 		case name == "leader":
-			err = d.persist(ctx, askTime, func(ctx context.Context, s *session) (err error) {
+			err = d.withLeader(ctx, askTime, func(ctx context.Context, s *session) (err error) {
 				n, err = d.leader(ctx, s)
 				return err
 			})
@@ -191,7 +205,7 @@ func (d *demo) add(ctx context.Context) error {
 	if backends == maxBackends {
 		return fmt.Errorf("the demo runs at most %d backends", maxBackends)
 	}
-	n := newNode("be", backends+1, d.offset)
+	n := d.newNode("be", backends+1)
 	if err := d.startNode(ctx, n); err != nil {
 		return err
 	}
@@ -209,7 +223,7 @@ func (d *demo) setMode(ctx context.Context, mode string) error {
 	if modes[mode] == "" {
 		return errors.New("name a mode: async, sync or off")
 	}
-	err := d.persist(ctx, askTime, func(ctx context.Context, s *session) error {
+	err := d.withLeader(ctx, askTime, func(ctx context.Context, s *session) error {
 		_, err := s.Run(ctx, `ALTER TABLE demo.readings SET ("group_commit_mode" = "`+mode+`_mode")`)
 		return err
 	})
@@ -224,7 +238,7 @@ func (d *demo) setMode(ctx context.Context, mode string) error {
 func (d *demo) check(ctx context.Context) error {
 	total, byDevice := d.load.acknowledged()
 	var repeated int64
-	err := d.persist(ctx, checkTime, func(ctx context.Context, s *session) (err error) {
+	err := d.withLeader(ctx, checkTime, func(ctx context.Context, s *session) (err error) {
 		var missing int64
 		missing, repeated, err = compare(ctx, s, byDevice)
 		if missing > 0 {
@@ -242,13 +256,18 @@ func (d *demo) check(ctx context.Context) error {
 }
 
 func (d *demo) status(ctx context.Context) error {
+	if !slices.ContainsFunc(d.frontends, (*node).runs) {
+		return errors.New("all frontends are down: type start")
+	}
 	return d.persist(ctx, askTime, func(ctx context.Context, s *session) error {
-		status, err := admin.Look(ctx, s)
-		if err != nil {
-			return err
-		}
 		var text strings.Builder
-		if err := status.WriteText(&text); err != nil {
+		status, err := admin.Look(ctx, s)
+		if outage := admin.OutageOf(err); outage != nil {
+			err = outage.WriteText(&text)
+		} else if err == nil {
+			err = status.WriteText(&text)
+		}
+		if err != nil {
 			return err
 		}
 		d.screen.say("%s", strings.TrimSpace(text.String()))

@@ -21,18 +21,21 @@ type Options struct {
 	PortOffset int
 	// Dir keeps the nodes' files. If it is empty, they go into a temporary directory.
 	Dir string
-	In  io.Reader
-	Out io.Writer
+	// Command is what the user types to run dorisgo.
+	Command string
+	In      io.Reader
+	Out     io.Writer
 	// Width returns the number of the terminal's columns. It is nil without a terminal.
 	Width func() int
 }
 
 type demo struct {
-	offset int
-	dir    *workDir
-	screen *screen
-	load   *load
-	mode   atomic.Pointer[string]
+	offset  int
+	program string
+	dir     *workDir
+	screen  *screen
+	load    *load
+	mode    atomic.Pointer[string]
 	// frontends never changes. nodes begins with them, and belongs to the goroutine of the commands.
 	frontends, nodes []*node
 	// entry is the frontend whose addresses the user was given.
@@ -42,11 +45,11 @@ type demo struct {
 
 // Run runs a demo until ctx ends or the user quits. Then no node is left.
 func Run(ctx context.Context, o Options) (err error) {
-	d := &demo{offset: o.PortOffset, screen: &screen{out: o.Out, width: o.Width}, load: &load{last: map[int64]int64{}}}
+	d := &demo{offset: o.PortOffset, program: o.Command, screen: &screen{out: o.Out, width: o.Width}, load: &load{last: map[int64]int64{}}}
 	d.mode.Store(new("async"))
 	for _, role := range []string{"fe", "be"} {
 		for i := 1; i <= 3; i++ {
-			n := newNode(role, i, o.PortOffset)
+			n := d.newNode(role, i)
 			if err := n.checkPorts(ctx); err != nil {
 				return err
 			}
@@ -110,7 +113,8 @@ func (d *demo) begin(ctx context.Context) error {
 
 func (d *demo) howToConnect() string {
 	n := d.entry
-	return fmt.Sprintf("  Web  http://%s:%d/ (%s; user root, no password)\n  SQL  dorisgo sql -P %d, or mariadb -h %[1]s -P %[4]d -u root", host, n.ports["http_port"], n.name, n.ports["query_port"])
+	return fmt.Sprintf("  Web  http://%s:%d/ (%s; user root, no password)\n  SQL  %s sql -P %d, or mariadb -h %[1]s -P %[5]d -u root",
+		host, n.ports["http_port"], n.name, d.program, n.ports["query_port"])
 }
 
 func (d *demo) stop() error {

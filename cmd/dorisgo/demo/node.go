@@ -34,6 +34,8 @@ type node struct {
 	// ports are those that it listens on, by key.
 	ports    map[string]int
 	settings []string
+	// otherPorts is the command to try if one of the ports is taken.
+	otherPorts string
 	// process is nil before the first start.
 	process *process
 }
@@ -46,8 +48,10 @@ type process struct {
 }
 
 // newNode describes frontend or backend number i, from 1.
-func newNode(role string, i, offset int) *node {
+func (d *demo) newNode(role string, i int) *node {
+	offset := d.offset
 	n := &node{name: role + strconv.Itoa(i), role: role}
+	n.otherPorts = fmt.Sprintf("%s demo --port-offset %d", d.program, (offset+100)%MaxPortOffset)
 	at := func(port int) string { return net.JoinHostPort(host, strconv.Itoa(port+offset)) }
 	n.settings = []string{"listen_host=" + host, "advertise_host=" + host, "frontends=" + at(9021) + "," + at(9022) + "," + at(9023)}
 	base := offset + i
@@ -81,7 +85,7 @@ func (n *node) checkPorts(ctx context.Context) error {
 	for _, port := range slices.Sorted(maps.Values(n.ports)) {
 		l, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
 		if errors.Is(err, syscall.EADDRINUSE) {
-			return fmt.Errorf("port %d, which %s needs, is taken, perhaps by another dorisgo: stop that program, or move the demo's ports, as in dorisgo demo --port-offset 100", port, n.name)
+			return fmt.Errorf("port %d, which %s needs, is taken, perhaps by another dorisgo: stop that program, or move the demo's ports, as in %s", port, n.name, n.otherPorts)
 		}
 		if err == nil {
 			err = l.Close()
