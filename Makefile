@@ -97,7 +97,7 @@ image-files: build
 	umask 022 && mkdir -p bin/image/etc/ssl/certs && cat '$(CA_BUNDLE)' >bin/image/etc/ssl/certs/ca-certificates.crt
 	install -m 644 bin/licenses.txt bin/image
 
-## image-test: docker build and docker compose up --build in a fresh clone; needs Debian, and Docker with Compose 2.
+## image-test: docker build and docker compose up --build in a fresh clone; needs Debian and Docker.
 image-test: build
 	./packaging/test-image
 

@@ -41,7 +41,7 @@ func TestReleaseCheck(t *testing.T) {
 		// ran matches the targets that were made, and printed the output.
 		ran, printed string
 	}{
-		{"goes on after a failure", "BROKEN=chaos UNINSTALLABLE=browser", "", 1, "faults chaos clients lakehouse .* mutations", `chaos +failed .*browser +not run .*, 1 failed, 2 not run\n$`},
+		{"goes on after a failure", "BROKEN=chaos UNINSTALLABLE=browser", "", 1, "faults chaos clients lakehouse .* image-test .* mutations", `chaos +failed .*browser +not run .*, 1 failed, 2 not run\n$`},
 		{"resumes", "", "--resume", 0, "chaos browser", `faults +passed +\d+ s +abc123.*KUBECONFIG is not set\n\d+ passed, 0 failed, 1 not run\n$`},
 		{"Kubernetes is missing", "", "kubernetes", 1, "", `kubernetes +not run`},
 		{"Kubernetes is there", "KUBECONFIG=config", "--resume", 0, "kube-images", `, 0 failed, 0 not run\n$`},
