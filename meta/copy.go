@@ -3,6 +3,8 @@ package meta
 import (
 	"maps"
 	"slices"
+
+	"dorisgo/meta/txn"
 )
 
 // Viewer gives access to a State under its read lock, as raftfsm.Node does.
@@ -17,41 +19,36 @@ const copiedAtOnce = 512
 //
 // It is for reading. It lacks finished transactions, labels, tokens, publish logs, durable versions and answers to requests.
 func CopyOf(v Viewer) (c *State) {
-	// A change of the catalog spoils an attempt, so the last one does not let go of the lock.
-	for range 3 {
-		if c = copyInSteps(v); c != nil {
-			return c
-		}
-	}
-	v.View(func(s *State) {
-		c = s.copyCatalog()
-		c.copyPartitions(s, slices.Collect(maps.Keys(s.places)))
-	})
-	return c
-}
-
-// copyInSteps returns nil if the catalog has changed meanwhile.
-func copyInSteps(v Viewer) (c *State) {
-	var of *State
-	v.View(func(s *State) { of, c = s, s.copyCatalog() })
-	var ids []int64
-	for _, t := range c.KeptTables() {
-		for _, p := range t.AllPartitions() {
-			ids = append(ids, p.ID)
-		}
-	}
-	for some := range slices.Chunk(ids, copiedAtOnce) {
-		same := false
-		v.View(func(s *State) {
-			same = s == of && s.catalogIndex == c.catalogIndex
-			if same {
-				c.copyPartitions(s, some)
+	var tables []*Table
+	v.View(func(s *State) { tables = s.KeptTables() })
+	var copied Tracker
+	var parts []*Partition
+	copied.Update(tables, func(_, t *Table) { parts = append(parts, t.AllPartitions()...) })
+	places, book := make(map[int64]*partitionPlace, len(parts)), txn.NewCopy(len(parts))
+	take := func(s *State, parts []*Partition) {
+		for _, p := range parts {
+			if place := s.places[p.ID]; place != nil {
+				places[p.ID] = place
+			} else {
+				delete(places, p.ID)
 			}
-		})
-		if !same {
-			return nil
+			book.CopyPartition(s.book, p.ID)
 		}
 	}
+	for some := range slices.Chunk(parts, copiedAtOnce) {
+		v.View(func(s *State) { take(s, some) })
+	}
+	// The last step takes the catalog, and again the partitions that have changed meanwhile.
+	v.View(func(s *State) {
+		copied.Update(s.KeptTables(), func(old, now *Table) {
+			gone, added := ChangedPartitions(old, now)
+			take(s, gone)
+			take(s, added)
+		})
+		book.CopyOpen(s.book)
+		c = s.copyCatalog()
+		c.places, c.book = places, book
+	})
 	return c
 }
 
@@ -68,18 +65,8 @@ func (s *State) copyCatalog() *State {
 	c.repositories, c.backupJobs = maps.Clone(s.repositories), maps.Clone(s.backupJobs)
 	c.resources, c.droppedResources = maps.Clone(s.resources), maps.Clone(s.droppedResources)
 	c.routineLoads, c.policies = maps.Clone(s.routineLoads), maps.Clone(s.policies)
-	c.places, c.book = map[int64]*partitionPlace{}, s.book.CopyOpen()
 	c.answers = answers{}
 	c.requests, c.erasures = nil, nil
 	c.tablets = nil
 	return c
-}
-
-func (s *State) copyPartitions(from *State, ids []int64) {
-	for _, id := range ids {
-		if place := from.places[id]; place != nil {
-			s.places[id] = place
-		}
-		s.book.CopyPartition(from.book, id)
-	}
 }

@@ -52,9 +52,11 @@ func TestACopyLetsGoOfTheLockAndFitsItsCatalog(t *testing.T) {
 			views++
 			if views <= changes {
 				add(int64(partitions + views))
+				s.erasePartition(int64(views), 0)
+				delete(s.tables, int64(views))
 			}
 		}})
-		if changes == 0 && views != 5 || len(c.tables) < partitions {
+		if views != 6 || len(c.tables) != partitions {
 			t.Errorf("with %d changes, %d tables were copied in %d views", changes, len(c.tables), views)
 		}
 		for id := range c.tables {
@@ -62,7 +64,7 @@ func TestACopyLetsGoOfTheLockAndFitsItsCatalog(t *testing.T) {
 				t.Fatalf("with %d changes, the copy lacks partition %d, or has too many", changes, id)
 			}
 		}
-		if _, p, _ := c.FindTablet(-7); p == nil || p.ID != 7 {
+		if _, p, _ := c.FindTablet(-70); p == nil || p.ID != 70 {
 			t.Errorf("the copy has the tablet in %v", p)
 		}
 	}

@@ -2,32 +2,39 @@ package txn
 
 import "maps"
 
-// CopyOpen returns a Book for reading that has the transactions that are not finished, and
-// the unreleased groups. It shares nothing that changes, and has no partitions until CopyPartition adds them.
-func (b *Book) CopyOpen() *Book {
-	c := &Book{
-		clock: b.clock, term: b.term, termMs: b.termMs, nextID: b.nextID, unreconciled: b.unreconciled,
-		undecided: maps.Clone(b.undecided), committed: maps.Clone(b.committed), leases: maps.Clone(b.leases),
-		archive: newArchive(), txns: map[int64]*Txn{}, groups: map[int64]map[int64]struct{}{}, parts: map[int64]*partition{}, lacking: map[*partition]struct{}{},
+// NewCopy returns an empty Book for reading, which CopyPartition and CopyOpen fill. It then shares nothing that changes.
+func NewCopy(partitions int) *Book {
+	return &Book{
+		archive: newArchive(), txns: map[int64]*Txn{}, groups: map[int64]map[int64]struct{}{},
+		parts: make(map[int64]*partition, partitions), lacking: map[*partition]struct{}{},
 	}
+}
+
+// CopyOpen takes the transactions that are not finished, and the unreleased groups.
+func (b *Book) CopyOpen(from *Book) {
+	b.clock, b.nextID = from.clock, from.nextID
+	b.term, b.termMs = from.term, from.termMs
+	b.undecided, b.committed = maps.Clone(from.undecided), maps.Clone(from.committed)
+	b.leases, b.unreconciled = maps.Clone(from.leases), from.unreconciled
 	keep := func(ids map[int64]struct{}) {
 		for id := range ids {
-			c.txns[id] = b.txns[id]
+			b.txns[id] = from.txns[id]
 		}
 	}
 	keep(b.undecided)
 	keep(b.committed)
-	for backend, ids := range b.groups {
-		c.groups[backend] = maps.Clone(ids)
+	for backend, ids := range from.groups {
+		b.groups[backend] = maps.Clone(ids)
 		keep(ids)
 	}
-	return c
 }
 
-// CopyPartition adds the versions of one of from's partitions to a result of CopyOpen.
+// CopyPartition takes the versions of a partition, or forgets it if it is gone.
 func (b *Book) CopyPartition(from *Book, id int64) {
+	delete(b.lacking, b.parts[id])
 	p := from.parts[id]
 	if p == nil {
+		delete(b.parts, id)
 		return
 	}
 	q := new(*p)

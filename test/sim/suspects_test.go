@@ -87,3 +87,20 @@ func TestALargeZoneIsSick(t *testing.T) {
 		})
 	}
 }
+
+// Suspicion takes jobs away from a backend, so processors and disks that are all equally busy must cause none.
+func TestABusyClusterSuspectsNobody(t *testing.T) {
+	effort.Needs(t, effort.Broad)
+	simulateLasting(t, lasting, func(c *cluster) {
+		for _, n := range c.be {
+			n.saturated.Store(true)
+			c.slowDisk(n, slowness)
+		}
+		stop := c.work(c.workload(allModes))
+		time.Sleep(2 * grace)
+		stop()
+		if strings.Contains(c.history.String(), "a backend is suspected") {
+			c.problem("a backend was suspected")
+		}
+	})
+}
