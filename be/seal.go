@@ -2,6 +2,7 @@ package be
 
 import (
 	"dorisgo/be/catalog"
+	"dorisgo/meta"
 )
 
 // sealer seals a table's open groups when its epoch or schema changes: whoever
@@ -10,37 +11,42 @@ import (
 type sealer struct {
 	catalog *catalog.Catalog
 	seal    func(tableID int64)
-	seen    map[int64]tableState
+	seen    map[int64]*meta.Table
 }
 
-// tableState is what ends the groups of a table when it changes.
-type tableState struct {
-	epoch      uint64
-	schema     int32
-	intervalMs int32 // meta.AutoIntervalMs is below all others
-}
-
-func (now tableState) ends(was tableState) bool {
-	return now.epoch != was.epoch || now.schema != was.schema || now.intervalMs < was.intervalMs
+// endsGroups reports whether a change of a table ends its groups. meta.AutoIntervalMs is below all other intervals.
+func endsGroups(was, now *meta.Table) bool {
+	return now.Epoch != was.Epoch || now.SchemaVersion != was.SchemaVersion || now.Props.GroupCommitIntervalMs < was.Props.GroupCommitIntervalMs
 }
 
 func newSealer(c *catalog.Catalog, seal func(int64)) *sealer {
-	return &sealer{catalog: c, seal: seal, seen: map[int64]tableState{}}
+	return &sealer{catalog: c, seal: seal, seen: map[int64]*meta.Table{}}
 }
 
-// poll seals what changed since the last poll.
+// poll seals what changed since the last poll. It runs after each change of the catalog, so it does little for the other tables.
 func (s *sealer) poll() {
-	now := map[int64]tableState{}
-	for _, t := range s.catalog.Tables() {
-		now[t.ID] = tableState{t.Epoch, t.SchemaVersion, t.Props.GroupCommitIntervalMs}
-		if was, known := s.seen[t.ID]; known && now[t.ID].ends(was) {
-			s.seal(t.ID)
+	var ended []int64
+	present := 0
+	s.catalog.EachTable(func(t *meta.Table) {
+		present++
+		was := s.seen[t.ID]
+		if was == t {
+			return
+		}
+		if was != nil && endsGroups(was, t) {
+			ended = append(ended, t.ID)
+		}
+		s.seen[t.ID] = t
+	})
+	if len(s.seen) > present {
+		for id := range s.seen {
+			if _, ok := s.catalog.TableByID(id); !ok {
+				ended = append(ended, id)
+				delete(s.seen, id)
+			}
 		}
 	}
-	for id := range s.seen {
-		if _, ok := now[id]; !ok {
-			s.seal(id) // dropped
-		}
+	for _, id := range ended {
+		s.seal(id)
 	}
-	s.seen = now
 }

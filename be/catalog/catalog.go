@@ -32,6 +32,8 @@ type Catalog struct {
 	roles     map[string]*meta.Role
 	globals   map[string]string
 	resources map[int64]*meta.Resource
+	// tablesIndex is the result of TablesIndex.
+	tablesIndex uint64
 	// oldLease covers the time that the copy takes to reach the index of newLease.
 	oldLease, newLease lease
 }
@@ -54,6 +56,7 @@ func (c *Catalog) clear() {
 	c.backends, c.globals = map[int64]*meta.Backend{}, map[string]string{}
 	c.users, c.roles = map[string]*meta.User{}, map[string]*meta.Role{}
 	c.resources = map[int64]*meta.Resource{}
+	c.tablesIndex = 0
 }
 
 // Apply takes one event of the stream. An event that cannot be read changes
@@ -118,6 +121,7 @@ func (c *Catalog) Apply(ev *fepb.CatalogEvent) error {
 		c.dbs[d.ID], c.dbNames[d.Name] = d, d
 	}
 	for _, t := range tables {
+		c.tablesIndex = max(c.tablesIndex, t.ModIndex)
 		c.dropTable(t.ID)
 		c.tables[t.ID], c.names[tableName{t.DBID, t.Name}] = t, t
 	}
@@ -390,12 +394,18 @@ func (c *Catalog) Tables() []*meta.Table {
 	return slices.SortedFunc(maps.Values(c.tables), func(a, b *meta.Table) int { return cmp.Compare(a.ID, b.ID) })
 }
 
-// TablesIndex is the highest ModIndex of the tables.
-func (c *Catalog) TablesIndex() (index uint64) {
+// EachTable visits the tables in no order. visit must not call the catalog.
+func (c *Catalog) EachTable(visit func(*meta.Table)) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	for _, t := range c.tables {
-		index = max(index, t.ModIndex)
+		visit(t)
 	}
-	return index
+}
+
+// TablesIndex is the highest ModIndex that a table has had since the last snapshot.
+func (c *Catalog) TablesIndex() uint64 {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.tablesIndex
 }
