@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/duckdb/duckdb-go/v2/mapping"
+
 	"dorisgo/doriserr"
 	"dorisgo/internal/share"
 )
@@ -37,7 +39,7 @@ type DB struct {
 
 // Open starts an instance with locked settings.
 func Open(o Options) (*DB, error) {
-	if err := o.validate(); err != nil {
+	if err := errors.Join(checkLibrary(mapping.LibraryVersion()), o.validate()); err != nil {
 		return nil, err
 	}
 	o = o.withDefaults()
