@@ -70,7 +70,7 @@ func (s *State) Deletable(r *Resource) (ids []int64) {
 // ColdPartitions has the name of the resource of each partition, live or recycled, that has a storage policy.
 func (s *State) ColdPartitions() map[int64]string {
 	all := map[int64]string{}
-	for id := range s.places {
+	for id := range s.allPlaces() {
 		if p := s.policyOf(id); p != nil {
 			all[id] = p.Resource
 		}

@@ -344,7 +344,7 @@ func (s *State) Dispensable(be *Backend) bool {
 // one, has a complete replica.
 func (s *State) needing(backendID int64, living bool) map[int64]bool {
 	ids := map[int64]bool{}
-	for _, p := range s.places {
+	for _, p := range s.allPlaces() {
 		for tablet, holders := range p.holders {
 			// The replicas of a dropped BE are listed until the scheduler takes them out.
 			elsewhere := slices.ContainsFunc(holders, func(id int64) bool {
@@ -362,7 +362,7 @@ func (s *State) needing(backendID int64, living bool) map[int64]bool {
 // replicasOn counts the replicas on a BE, those of recycled tables included.
 func (s *State) replicasOn(backendID int64) int {
 	n := 0
-	for _, p := range s.places {
+	for _, p := range s.allPlaces() {
 		for _, of := range []map[int64][]int64{p.holders, p.cloning} {
 			for _, backends := range of {
 				if slices.Contains(backends, backendID) {

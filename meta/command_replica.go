@@ -28,7 +28,7 @@ type replicaAt struct {
 func (s *State) tabletAt(tabletID int64) (at replicaAt, ok bool) {
 	place := s.places[s.tablets[tabletID]]
 	if s.tablets == nil {
-		for _, p := range s.places {
+		for _, p := range s.allPlaces() {
 			if _, has := p.holders[tabletID]; has {
 				place = p
 			}
@@ -252,7 +252,7 @@ func (s *State) takeBack(backendID int64, durable []DurableVersion) {
 // about which the BE may know better.
 func (s *State) StoredOn(backendID int64) (versions, cloned map[int64]int64) {
 	versions, cloned = map[int64]int64{}, map[int64]int64{}
-	for id, place := range s.places {
+	for id, place := range s.allPlaces() {
 		version, trusted := s.book.Reported(id, backendID)
 		if !trusted {
 			continue
@@ -274,7 +274,7 @@ func (s *State) StoredOn(backendID int64) (versions, cloned map[int64]int64) {
 // tabletsOf are all tablets that have a replica on a BE, by id.
 func (s *State) tabletsOf(backendID int64) []int64 {
 	var out []int64
-	for id := range s.places {
+	for id := range s.allPlaces() {
 		out = append(out, s.tabletsOn(id, backendID)...)
 	}
 	slices.Sort(out)
@@ -347,7 +347,7 @@ func (s *State) Copiers(partitionID, tabletID, version int64) (backends []*Backe
 
 // Replaceable are the tablets of a BE, also in the recycle bin, that are complete on another live BE. They are sorted.
 func (s *State) Replaceable(backendID int64) (tabletIDs []int64) {
-	for id, place := range s.places {
+	for id, place := range s.allPlaces() {
 		for tablet, holders := range place.holders {
 			if _, here := place.ids[tabletBackend{tablet, backendID}]; here && slices.ContainsFunc(holders, func(h int64) bool {
 				return h != backendID && s.IsAlive(h) && s.book.Missing(id, tablet, h) == 0

@@ -63,6 +63,9 @@ type Config struct {
 	ServerID string
 	// Reserve, unless it is nil, may refuse a command before the leader proposes it. done is called once Propose returns.
 	Reserve func(context.Context, meta.Command) (done func(), err error)
+	// OnLock, unless it is nil, is called whenever a reader or Apply has locked the state, and unlocking before that ends.
+	// Tests measure by it how much work commits wait for, apart from snapshots.
+	OnLock func(*meta.State) (unlocking func())
 	// Fatal ends the process. It is called at most once, from any goroutine,
 	// after the raft transport was closed, and may return in tests.
 	Fatal func(error)

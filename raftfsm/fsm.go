@@ -33,6 +33,7 @@ type fsm struct {
 	level atomic.Uint32
 	// onLevel is called, without mu, with each new feature level and with that of a loaded snapshot.
 	onLevel func(uint32)
+	onLock  func(*meta.State) (unlocking func())
 	// halted is set when an entry could not be decoded: nothing is applied any
 	// more, since to skip it would let the FEs diverge.
 	halted atomic.Bool
@@ -106,8 +107,12 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 
 // apply decides one command. f.mu is held.
 func (f *fsm) apply(index uint64, c meta.Command) answer {
+	_, compares := c.(*meta.CompareState)
+	if f.onLock != nil && !compares {
+		defer f.onLock(f.state)()
+	}
 	res, err := f.state.Apply(index, c)
-	if _, ok := c.(*meta.CompareState); ok {
+	if compares {
 		select {
 		case f.compare <- f.state.Snapshot():
 		default:
@@ -156,6 +161,9 @@ func (f *fsm) Restore(in io.ReadCloser) error {
 func (f *fsm) view(read func(*meta.State)) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
+	if f.onLock != nil {
+		defer f.onLock(f.state)()
+	}
 	read(f.state)
 }
 

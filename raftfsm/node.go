@@ -87,6 +87,7 @@ func Open(cfg Config) (*Node, error) {
 	n := &Node{cfg: cfg, id: cfg.ServerID, opened: time.Now(), terms: make(chan LeaderTerm), dropped: make(chan struct{}), closed: make(chan struct{})}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.fsm = newFSM(cfg.SnapshotBytes, n.fatal)
+	n.fsm.onLock = cfg.OnLock
 	n.fsm.onLevel = n.followLevel
 	n.shared = newSharedEntries()
 	n.backendIndexes = newRounds(n.ctx.Done())

@@ -51,6 +51,8 @@ type Book struct {
 	// windows are by table, and have so many tokens in all.
 	windows map[int64]*window
 	tokens  int
+	// Visits counts the work on partitions for tests.
+	Visits Visits
 }
 
 type tableBackend struct{ table, backend int64 }

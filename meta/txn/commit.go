@@ -227,7 +227,7 @@ func present(parts []PartitionCommit, t *Txn, place CommitPlacement) (kept []Par
 func (b *Book) checkMajority(t *Txn, alive func(int64) bool, place Placement) error {
 	for i := range t.Partitions {
 		pc := &t.Partitions[i]
-		p := b.parts[pc.PartitionID]
+		p := b.part(pc.PartitionID)
 		if p == nil {
 			return doriserr.New(doriserr.Internal, "partition %d has no versions", pc.PartitionID)
 		}
@@ -262,7 +262,7 @@ func (b *Book) giveVersions(t *Txn, place Placement) {
 	t.Partitions = slices.Clone(t.Partitions)
 	for i := range t.Partitions {
 		pc := &t.Partitions[i]
-		p := b.parts[pc.PartitionID]
+		p := b.part(pc.PartitionID)
 		p.committed++
 		pc.Version = p.committed
 		p.log = append(p.log, t.ID)

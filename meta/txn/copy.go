@@ -32,7 +32,7 @@ func (b *Book) CopyOpen(from *Book) {
 // CopyPartition takes the versions of a partition, or forgets it if it is gone.
 func (b *Book) CopyPartition(from *Book, id int64) {
 	delete(b.lacking, b.parts[id])
-	p := from.parts[id]
+	p := from.part(id)
 	if p == nil {
 		delete(b.parts, id)
 		return

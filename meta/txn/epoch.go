@@ -16,7 +16,7 @@ const versionLeap = 1 << 20
 // waits for that already keeps waiting, and leaps again unless replicas may have continued from its base.
 func (b *Book) StartEpoch(next int64) {
 	b.nextID = max(b.nextID, next)
-	for _, p := range b.parts {
+	for _, p := range b.allParts() {
 		if p.reconciling == 0 {
 			p.reconciling = p.committed + versionLeap
 			b.unreconciled++
@@ -28,7 +28,7 @@ func (b *Book) StartEpoch(next int64) {
 
 // Beyond reports whether a version of a known partition lies above all that the Book has given out, or has leapt over.
 func (b *Book) Beyond(partitionID, version int64) bool {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	return p != nil && version > max(p.committed, p.reconciling)
 }
 
@@ -45,7 +45,7 @@ func (b *Book) Reconciling() (out []Reconciling) {
 	if b.unreconciled == 0 {
 		return nil
 	}
-	for id, p := range b.parts {
+	for id, p := range b.allParts() {
 		if p.reconciling > 0 {
 			out = append(out, Reconciling{id, p.reconciling, p.reconciledThrough})
 		}
@@ -56,7 +56,7 @@ func (b *Book) Reconciling() (out []Reconciling) {
 
 // IsReconciling reports whether a partition waits for Reconcile.
 func (b *Book) IsReconciling(partitionID int64) bool {
-	return b.unreconciled > 0 && b.parts[partitionID] != nil && b.parts[partitionID].reconciling > 0
+	return b.unreconciled > 0 && b.part(partitionID) != nil && b.part(partitionID).reconciling > 0
 }
 
 // Unreconciled reports whether one of the partitions for which of says so waits for Reconcile.
@@ -64,7 +64,7 @@ func (b *Book) Unreconciled(of func(partitionID int64) bool) bool {
 	if b.unreconciled == 0 {
 		return false
 	}
-	for id, p := range b.parts {
+	for id, p := range b.allParts() {
 		if p.reconciling > 0 && of(id) {
 			return true
 		}
@@ -76,7 +76,7 @@ func (b *Book) Unreconciled(of func(partitionID int64) bool) bool {
 // the versions through one count, and no later ones. Of two decisions the first holds: some
 // replicas may have continued from there.
 func (b *Book) DecideThrough(partitionID, version int64) bool {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	if p == nil || p.reconciling == 0 || p.reconciledThrough != 0 {
 		return false
 	}
@@ -114,7 +114,7 @@ func (b *Book) Decided(ids []int64, wallMs int64) {
 // that Reconciling names. complete are the backends of each tablet whose replicas have all of
 // it, and continued durably; the others need a clone. A repeat changes nothing.
 func (b *Book) Reconcile(partitionID int64, complete map[int64][]int64, place Placement) {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	if p == nil || p.reconciling == 0 || p.visible < p.committed {
 		return
 	}
@@ -148,7 +148,7 @@ func (b *Book) Reconcile(partitionID int64, complete map[int64][]int64, place Pl
 // checkReconciled refuses a commit into a partition that has to be reconciled first.
 func (b *Book) checkReconciled(parts []PartitionCommit) error {
 	for i := range parts {
-		if p := b.parts[parts[i].PartitionID]; p != nil && p.reconciling > 0 {
+		if p := b.part(parts[i].PartitionID); p != nil && p.reconciling > 0 {
 			return doriserr.New(doriserr.NotAdmitted, "the metadata went back to an earlier state: partition %d takes rows again once a majority of each tablet's replicas has said what it has", parts[i].PartitionID)
 		}
 	}

@@ -90,7 +90,7 @@ func (b *Book) Image() *Image {
 			img.queues = append(img.queues, queueImage{id, q.entries})
 		}
 	}
-	for id, p := range b.parts {
+	for id, p := range b.allParts() {
 		img.Partitions = append(img.Partitions, p.image(id))
 	}
 	for _, w := range b.windows {

@@ -150,7 +150,7 @@ func (b *Book) pass(t *Txn, tableID int64, pc *PartitionCommit) (lowest int64) {
 			b.setGroup(g, func(r *GroupRecord) { r.Passed = append(slices.Clip(r.Passed), Passed{pc.PartitionID, pc.Version - 1}) })
 		}
 	}
-	return max(lowest, b.parts[pc.PartitionID].deletes.Forgotten)
+	return max(lowest, b.part(pc.PartitionID).deletes.Forgotten)
 }
 
 // ageDeletes returns the version through which deletes are forgotten. They do not age
@@ -160,7 +160,7 @@ func (b *Book) ageDeletes(tableID int64, pc *PartitionCommit) int64 {
 	if groups := b.uncommitted(tableID); len(groups) > 0 {
 		now = groups[0].DeadlineFSM - groups[0].TimeoutMs
 	}
-	d := &b.parts[pc.PartitionID].deletes
+	d := &b.part(pc.PartitionID).deletes
 	if now-d.Since >= DeleteKeepMs {
 		*d = Deletes{Forgotten: d.Next, Next: pc.Version, Since: b.clock}
 	}
@@ -168,11 +168,11 @@ func (b *Book) ageDeletes(tableID int64, pc *PartitionCommit) int64 {
 }
 
 // Forgotten is Deletes.Forgotten of a partition, which must exist.
-func (b *Book) Forgotten(partitionID int64) int64 { return b.parts[partitionID].deletes.Forgotten }
+func (b *Book) Forgotten(partitionID int64) int64 { return b.part(partitionID).deletes.Forgotten }
 
 // ForgetDeletes records what replicas forgot before the metadata went back: some of
 // them may have removed those deletes already.
 func (b *Book) ForgetDeletes(partitionID, through int64) {
-	d := &b.parts[partitionID].deletes
+	d := &b.part(partitionID).deletes
 	d.Forgotten, d.Next = max(d.Forgotten, through), max(d.Next, through)
 }

@@ -66,7 +66,7 @@ func (b *Book) AddPartition(id int64, holders []int64) {
 // transaction that waited for them becomes VISIBLE when its other partitions
 // are.
 func (b *Book) DropPartition(id, wallMs int64, place Placement) {
-	p := b.parts[id]
+	p := b.part(id)
 	if p == nil {
 		return
 	}
@@ -92,7 +92,7 @@ func (b *Book) DropPartition(id, wallMs int64, place Placement) {
 // Versions are a partition's visible and committed versions and the wall clock
 // of its last publish; ok is false if it is unknown.
 func (b *Book) Versions(partitionID int64) (visible, committed, visibleMs int64, ok bool) {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	if p == nil {
 		return 0, 0, 0, false
 	}
@@ -101,7 +101,7 @@ func (b *Book) Versions(partitionID int64) (visible, committed, visibleMs int64,
 
 // Backends are those with a replica of a partition, sorted. The caller must not change the slice.
 func (b *Book) Backends(partitionID int64) []int64 {
-	if p := b.parts[partitionID]; p != nil {
+	if p := b.part(partitionID); p != nil {
 		return p.holders
 	}
 	return nil
@@ -110,7 +110,7 @@ func (b *Book) Backends(partitionID int64) []int64 {
 // GapFree is the version through which a replica holds every committed version
 // of its tablet; 0 if the partition is unknown.
 func (b *Book) GapFree(partitionID, tabletID, backendID int64) int64 {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	if p == nil {
 		return 0
 	}
@@ -124,7 +124,7 @@ func (b *Book) GapFree(partitionID, tabletID, backendID int64) int64 {
 // in version order, as far back as the log is kept; complete is false if it
 // does not reach back that far (the replica needs a clone).
 func (b *Book) PublishList(partitionID, after int64) (list []*Txn, complete bool) {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	if p == nil {
 		return nil, false
 	}
@@ -141,7 +141,7 @@ func (b *Book) PublishList(partitionID, after int64) (list []*Txn, complete bool
 // Durable is the version after which the publish log has something for a
 // backend: what it reported durable, or where the log begins if that is later.
 func (b *Book) Durable(partitionID, backendID int64) int64 {
-	if p := b.parts[partitionID]; p != nil {
+	if p := b.part(partitionID); p != nil {
 		return max(p.durable[backendID], p.base)
 	}
 	return 0
@@ -150,7 +150,7 @@ func (b *Book) Durable(partitionID, backendID int64) int64 {
 // Reported is the version that a backend has reported durable, 0 if none. trusted is false while the
 // partition waits to be reconciled.
 func (b *Book) Reported(partitionID, backendID int64) (version int64, trusted bool) {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	if p == nil {
 		return 0, false
 	}
@@ -160,13 +160,13 @@ func (b *Book) Reported(partitionID, backendID int64) (version int64, trusted bo
 // Behind reports whether a backend is not known to have what the publish log does
 // not reach any more.
 func (b *Book) Behind(partitionID, backendID int64) bool {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	return p != nil && max(p.durable[backendID], FirstVersion) < p.base
 }
 
 // LogBase is the version after which the publish log begins.
 func (b *Book) LogBase(partitionID int64) int64 {
-	if p := b.parts[partitionID]; p != nil {
+	if p := b.part(partitionID); p != nil {
 		return p.base
 	}
 	return 0
@@ -174,13 +174,13 @@ func (b *Book) LogBase(partitionID int64) int64 {
 
 // Lacks reports whether a version is recorded as missing from a replica.
 func (b *Book) Lacks(partitionID, tabletID, backendID, version int64) bool {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	return p != nil && slices.Contains(p.missing[replica{tabletID, backendID}], version)
 }
 
 // Missing is the first committed version that a replica lacks, 0 if none.
 func (b *Book) Missing(partitionID, tabletID, backendID int64) int64 {
-	if p := b.parts[partitionID]; p != nil {
+	if p := b.part(partitionID); p != nil {
 		if m := p.missing[replica{tabletID, backendID}]; len(m) > 0 {
 			return m[0]
 		}
@@ -190,7 +190,7 @@ func (b *Book) Missing(partitionID, tabletID, backendID int64) int64 {
 
 // HasMissing reports whether a replica of a partition lacks a committed version.
 func (b *Book) HasMissing(partitionID int64) bool {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	return p != nil && len(p.missing) > 0
 }
 
@@ -255,7 +255,7 @@ func (p *partition) dropMissing(r replica, gone func(version int64) bool) {
 // counts as complete at once, and may soon be its tablet's only one, so the log must not move on
 // without it.
 func (b *Book) needsLogAfter(partitionID, backendID int64, place Placement) (version int64, needs bool) {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	if d := max(p.durable[backendID], FirstVersion); d >= p.base {
 		return d, true
 	}
@@ -265,7 +265,7 @@ func (b *Book) needsLogAfter(partitionID, backendID int64, place Placement) (ver
 
 // keeps is the version after which the log is kept for those holders that count.
 func (b *Book) keeps(partitionID int64, counts func(backend int64) bool, place Placement) int64 {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	through := p.visible
 	for _, h := range p.holders {
 		if after, needs := b.needsLogAfter(partitionID, h, place); needs && counts(h) {
@@ -277,7 +277,7 @@ func (b *Book) keeps(partitionID int64, counts func(backend int64) bool, place P
 
 // trim drops from the publish log what no holder needs any more.
 func (b *Book) trim(partitionID int64, place Placement) {
-	b.trimTo(b.parts[partitionID], b.keeps(partitionID, func(int64) bool { return true }, place))
+	b.trimTo(b.part(partitionID), b.keeps(partitionID, func(int64) bool { return true }, place))
 }
 
 // trimTo drops the log through a version.

@@ -42,7 +42,7 @@ func (b *Book) advance(txnID, wallMs int64, place Placement) {
 		next.State, next.FinishMs, next.FinishFSM = Visible, wallMs, b.clock
 		b.finish(t, &next)
 		for i := range t.Partitions {
-			p := b.parts[t.Partitions[i].PartitionID]
+			p := b.part(t.Partitions[i].PartitionID)
 			if p == nil {
 				continue
 			}
@@ -58,7 +58,7 @@ func (b *Book) advance(txnID, wallMs int64, place Placement) {
 // version before t's and a majority of each tablet's replicas published it.
 func (b *Book) ready(t *Txn, place Placement) bool {
 	for i := range t.Partitions {
-		if p := b.parts[t.Partitions[i].PartitionID]; p != nil && p.visible != t.Partitions[i].Version-1 {
+		if p := b.part(t.Partitions[i].PartitionID); p != nil && p.visible != t.Partitions[i].Version-1 {
 			return false
 		}
 	}
@@ -83,7 +83,7 @@ func (b *Book) Enough(txnID int64, backends []int64, place Placement) bool {
 func (b *Book) publishedByMajorities(t *Txn, place Placement) bool {
 	for i := range t.Partitions {
 		pc := &t.Partitions[i]
-		p := b.parts[pc.PartitionID]
+		p := b.part(pc.PartitionID)
 		if p == nil {
 			continue
 		}
@@ -126,7 +126,7 @@ const (
 func (b *Book) Readable(t *Txn, progress func(backendID int64, pc *PartitionCommit) Publishing, place Placement) bool {
 	for i := range t.Partitions {
 		pc := &t.Partitions[i]
-		p := b.parts[pc.PartitionID]
+		p := b.part(pc.PartitionID)
 		if p == nil || pc.Version <= p.base {
 			continue
 		}
@@ -154,7 +154,7 @@ func (b *Book) Readable(t *Txn, progress func(backendID int64, pc *PartitionComm
 // ReportDurable records the version through which a backend holds a partition
 // durably published, and trims the publish log by it.
 func (b *Book) ReportDurable(backendID, partitionID, version int64, place Placement) {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	if p == nil || version <= p.durable[backendID] {
 		return
 	}
@@ -174,7 +174,7 @@ func (b *Book) ReportWritten(txnID, partitionID, tabletID, backendID int64, rows
 		return notFound(txnID)
 	}
 	i := slices.IndexFunc(t.Partitions, func(p PartitionCommit) bool { return p.PartitionID == partitionID })
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	if i < 0 || p == nil {
 		return nil
 	}
@@ -199,7 +199,7 @@ func (b *Book) ReportWritten(txnID, partitionID, tabletID, backendID int64, rows
 // ReportMissing records that a replica lacks a committed version that it was
 // believed to hold.
 func (b *Book) ReportMissing(partitionID, tabletID, backendID, version int64) {
-	if p := b.parts[partitionID]; p != nil && version > FirstVersion && version <= p.committed {
+	if p := b.part(partitionID); p != nil && version > FirstVersion && version <= p.committed {
 		p.addMissing(replica{tabletID, backendID}, version)
 	}
 }
@@ -207,7 +207,7 @@ func (b *Book) ReportMissing(partitionID, tabletID, backendID, version int64) {
 // ReportRepaired records that a replica was cloned and holds every version
 // through the given one, visible or not.
 func (b *Book) ReportRepaired(partitionID, tabletID, backendID, through, wallMs int64, place Placement) {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	if p == nil {
 		return
 	}
@@ -251,7 +251,7 @@ func (b *Book) addHolder(t *Txn, partitionID, tabletID, backendID int64) {
 // Recheck looks whether a partition's next version became ready by a change of
 // its replicas.
 func (b *Book) Recheck(partitionID, wallMs int64, place Placement) {
-	if p := b.parts[partitionID]; p != nil {
+	if p := b.part(partitionID); p != nil {
 		b.recheck(p, wallMs, place)
 	}
 }

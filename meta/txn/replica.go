@@ -10,7 +10,7 @@ import (
 // version. What is PRECOMMITTED may name an earlier replica on the backend, whose
 // rowsets the new one does not have.
 func (b *Book) AddReplica(partitionID, tabletID, backendID int64) {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	if p == nil {
 		return
 	}
@@ -35,7 +35,7 @@ func (b *Book) AddReplica(partitionID, tabletID, backendID int64) {
 
 // Empty reports whether a partition never had a committed version.
 func (b *Book) Empty(partitionID int64) bool {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	return p == nil || p.committed == FirstVersion
 }
 
@@ -61,7 +61,7 @@ func (b *Book) dropHolder(t *Txn, partitionID, tabletID, backendID int64) {
 // unless a majority of those that stay holds every committed version, and every
 // PRECOMMITTED transaction has its majority among them.
 func (b *Book) CheckDrop(partitionID, tabletID, backendID int64, place Placement) error {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	if p == nil {
 		return nil
 	}
@@ -104,7 +104,7 @@ func (b *Book) CheckDrop(partitionID, tabletID, backendID int64, place Placement
 
 // ForgetDurable takes back what a backend reported durable: it lost a disk.
 func (b *Book) ForgetDurable(partitionID, backendID int64) {
-	if p := b.parts[partitionID]; p != nil {
+	if p := b.part(partitionID); p != nil {
 		delete(p.durable, backendID)
 	}
 }
@@ -112,7 +112,7 @@ func (b *Book) ForgetDurable(partitionID, backendID int64) {
 // TakeBack notes that a backend's replica of a tablet is an older copy of itself: it
 // is published through a version, and what was written since is not there.
 func (b *Book) TakeBack(partitionID, tabletID, backendID, through int64) {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	if p == nil {
 		return
 	}
@@ -133,7 +133,7 @@ func (b *Book) TakeBack(partitionID, tabletID, backendID, through int64) {
 // DropReplica forgets a replica; place is without it. last says that the backend
 // has no other tablet of the partition.
 func (b *Book) DropReplica(partitionID, tabletID, backendID int64, last bool, wallMs int64, place Placement) {
-	p := b.parts[partitionID]
+	p := b.part(partitionID)
 	if p == nil {
 		return
 	}
@@ -155,7 +155,7 @@ func (b *Book) TrimLagging(lim *Limits, alive func(backend int64) bool, place Pl
 	if len(b.pins) <= lim.PublishLogMax { // no log can be that long
 		return
 	}
-	for id, p := range b.parts {
+	for id, p := range b.allParts() {
 		if n := len(p.log); n > lim.PublishLogMax {
 			b.trimSlow(id, func(h int64) bool { return !alive(h) || n > 4*lim.PublishLogMax && p.durable[h] < p.visible }, place)
 		}
@@ -167,7 +167,7 @@ const longestLagMs = 30_000
 
 // ShortenLogs is TrimLagging for when all logs together are too long: none waits for a holder that is dead, or far behind.
 func (b *Book) ShortenLogs(wallMs int64, alive func(backend int64) bool, place Placement) {
-	for id, p := range b.parts {
+	for id, p := range b.allParts() {
 		if len(p.log) == 0 {
 			continue
 		}
@@ -183,7 +183,7 @@ func (b *Book) ShortenLogs(wallMs int64, alive func(backend int64) bool, place P
 
 // trimSlow trims a partition's log as if the slow holders had no use for it, unless they have a last complete replica.
 func (b *Book) trimSlow(id int64, slow func(backend int64) bool, place Placement) {
-	p := b.parts[id]
+	p := b.part(id)
 	lags := func(h int64) bool {
 		return slow(h) && !slices.ContainsFunc(place.Tablets(id, h), func(t int64) bool {
 			holders, _ := place.Holders(id, t)

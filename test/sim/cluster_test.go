@@ -44,6 +44,10 @@ type settings struct {
 	apart time.Duration
 	// txnMemory is that of the frontends; 0 leaves the default, which no run reaches.
 	txnMemory int64
+	// locks, unless it is nil, watches the frontends' work while their state is locked.
+	locks *lockWatch
+	// extraTime is what the run may take in addition to longestRun.
+	extraTime time.Duration
 	// brief ends the run once the cluster has recovered, at any level of effort.
 	brief bool
 
@@ -108,7 +112,7 @@ func simulate(t *testing.T, s settings, scenario func(*cluster)) {
 	economize(t, s)
 	h, dir, done := &history{}, t.TempDir(), make(chan struct{})
 	defer close(done)
-	go h.watch(done)
+	go h.watch(done, longestRun+s.extraTime)
 	synctest.Test(t, func(t *testing.T) {
 		h.began = time.Now()
 		c := &cluster{settings: s, t: t, dir: dir, history: h, streams: map[string]uint64{}}

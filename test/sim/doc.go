@@ -49,6 +49,13 @@
 // TestLastingFaults has a named case for each fault in each place. TestASlowBackendSlowsNoTable bounds the median INSERT.
 // Beside the faults of a backend, each background job in jobs_test.go must end within two minutes.
 //
+// # Size and long outages
+//
+// Every fifth seed has a third run (-run TestRandomFaults//outage, size_test.go), with up to 30 backends and 1,000 tables. A backend,
+// a frontend or both stay down for up to three hours, in which every write must succeed. The run asserts counts, not times: the
+// messages of a commit, the bytes of the metadata, and the partitions and tablets that a frontend visits in one hold of its
+// state's lock. In the end all replicas must have all rows. Pings grow with the square of the backends, so only small clusters wait for hours.
+//
 // # Features
 //
 // A seed also draws the features of two more tables from the list in features_test.go: table models,

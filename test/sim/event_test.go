@@ -73,6 +73,8 @@ type trigger struct {
 	after   bool
 	left    int
 	lasts   bool
+	// quiet keeps it out of the history.
+	quiet bool
 	// action runs in the node's goroutine, perhaps under its locks: it must not wait.
 	action func(*op)
 	fired  chan struct{}
@@ -157,7 +159,9 @@ func (l *incarnation) raise(o *op, after bool) {
 	})
 	c.mu.Unlock()
 	for _, t := range due {
-		c.note("fault", "%s %s", map[bool]string{false: "before", true: "after"}[after], o.event)
+		if !t.quiet {
+			c.note("fault", "%s %s", map[bool]string{false: "before", true: "after"}[after], o.event)
+		}
 		t.action(o)
 		if !t.lasts {
 			t.event = o.event

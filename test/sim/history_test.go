@@ -75,7 +75,7 @@ const (
 )
 
 // watch ends the process if a run hangs. It runs outside the bubble, until done is closed.
-func (h *history) watch(done <-chan struct{}) {
+func (h *history) watch(done <-chan struct{}, longest time.Duration) {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
 	// Ticks are counted, since the whole process may have been paused.
@@ -89,7 +89,7 @@ func (h *history) watch(done <-chan struct{}) {
 		if still += time.Second; now != last {
 			last, still = now, 0
 		}
-		if still > stuckAfter || time.Duration(now)*time.Second > longestRun {
+		if still > stuckAfter || time.Duration(now)*time.Second > longest {
 			fmt.Fprint(os.Stderr, h)
 			debug.SetTraceback("all")
 			panic(fmt.Sprintf("the simulation hangs at second %d: a goroutine spins, never ends, or waits for a mutex whose holder sleeps", now))

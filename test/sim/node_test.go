@@ -278,6 +278,9 @@ func (l *incarnation) startFrontend(pool *peer.Pool, log *slog.Logger) (process,
 	cfg.ProbedFS, cfg.TxnMemory = l.probedFS(), c.txnMemory
 	r := &cfg.Raft
 	r.InMemory, r.Memory, r.ServerID, r.CommitTimeout = true, n.metaDir, n.name, c.commitTimeout
+	if c.locks != nil {
+		r.OnLock = c.locks.watch
+	}
 	if c.snapshotEvery > 0 {
 		r.SnapshotEntries, r.TrailingEntries, r.SnapshotInterval = c.snapshotEvery, c.snapshotEvery/2, time.Second
 	}

@@ -39,7 +39,11 @@ func forSeeds(t *testing.T, runs int, test func(t *testing.T, seed uint64)) {
 	}
 }
 
+// outageEvery is how many seeds share the cost of one long outage.
+const outageEvery = 5
+
 // TestRandomFaults gives each seed two clusters: one for faults that pass, and one for faults that last.
+// Some seeds get a third, which may be large, for an outage of up to hours.
 func TestRandomFaults(t *testing.T) {
 	var sum tally
 	var cpu time.Duration
@@ -57,6 +61,12 @@ func TestRandomFaults(t *testing.T) {
 			s.oldLevel = 0 // no upgrade is under way
 			simulateLasting(t, s, (*cluster).outlastRandomFaults)
 		})
+		if seed%outageEvery == 0 {
+			t.Run("outage", func(t *testing.T) {
+				effort.Needs(t, effort.Full)
+				randomOutage(seed).simulate(t, randomSettings(seed))
+			})
+		}
 	})
 	if sum.runs == 0 {
 		return
