@@ -57,7 +57,49 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
+func newEngine(t *testing.T) preparingEngine {
+	return preparingEngine{promqltest.NewTestEngine(t, false, 0, promqltest.DefaultMaxSamplesPerQuery)}
+}
+
 func TestSuite(t *testing.T) {
+	promqltest.RunBuiltinTestsWithStorage(t, newEngine(t), startCluster(t))
+}
+
+// timestamp() ignores the offset of a selector with @, but the period that the engine asks the storage for does not.
+// So these answers depend on the storage returning no sample outside that period.
+const offsetAndAt = `
+load 1m
+	x 0+1x30
+
+eval instant at 20m timestamp(x offset 2m @ 900)
+	{} 780
+
+eval instant at 20m timestamp(x offset 7m @ 900)
+
+eval instant at 20m timestamp(x offset -2m @ 900)
+	{} 900
+
+eval instant at 20m timestamp(x offset -7m @ 900)
+
+eval range from 10m to 20m step 5m timestamp(x offset 2m @ end())
+	{} 1080 1080 1080
+
+eval range from 10m to 20m step 5m timestamp(x offset 1ms @ start())
+	{} 540 540 540
+
+eval range from 10m to 20m step 5m timestamp(x offset 7m @ 900)
+
+eval instant at 20m max_over_time(timestamp(x offset 2m @ 900)[10m:1m])
+	{} 780
+`
+
+func TestTimestampWithOffsetAndAt(t *testing.T) {
+	t.Run("Prometheus", func(t *testing.T) { promqltest.RunTest(t, offsetAndAt, newEngine(t).Engine) })
+	t.Run("dorisgo", func(t *testing.T) { promqltest.RunTestWithStorage(t, offsetAndAt, newEngine(t), startCluster(t)) })
+}
+
+// startCluster returns a function that creates an empty database.
+func startCluster(t *testing.T) func(testing.TB) storage.Storage {
 	limits := admin.Limits{ReplicationNum: 1, IntervalMs: 10, DataBytes: 64 << 20, Auto: autotable.Limits{MaxDatabases: 1000, MaxTables: 10, MaxColumns: 10}}
 	c, err := testcluster.Start(t.Context(), testcluster.Options{Dir: t.TempDir(), Frontends: 1, Backends: 1, DefaultLimits: limits})
 	if err != nil {
@@ -70,11 +112,10 @@ func TestSuite(t *testing.T) {
 	})
 	node := c.FEs[0].Node
 	server := httptest.NewServer(fehttp.New(fehttp.Options{Frontend: node.HTTPFrontend(), Direct: node.Direct(), Logger: slog.New(slog.DiscardHandler)}))
-	defer server.Close()
+	t.Cleanup(server.Close)
 
 	databases := 0
-	preparing := preparingEngine{promqltest.NewTestEngine(t, false, 0, promqltest.DefaultMaxSamplesPerQuery)}
-	promqltest.RunBuiltinTestsWithStorage(t, preparing, func(t testing.TB) storage.Storage {
+	return func(t testing.TB) storage.Storage {
 		session, err := node.MySQL.Open(t.Context(), mysql.Login{User: "root", Remote: server.Listener.Addr()})
 		if err != nil {
 			t.Fatal(err)
@@ -82,5 +123,5 @@ func TestSuite(t *testing.T) {
 		databases++
 		name := fmt.Sprint("suite", databases)
 		return &database{name: name, writeURL: server.URL + "/prometheus/" + name + "/api/v1/write", session: session, api: node.PromQL()}
-	})
+	}
 }
