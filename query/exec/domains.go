@@ -15,6 +15,23 @@ func withinDomains(t *bepb.QueryTable, in *duck.TableInput) bool {
 	return !t.Plain && t.Blocks == nil && t.Parts == nil && in.Files == nil && in.Runs == nil
 }
 
+// sendPicks sends the result of pickWithoutEngine. It reports false, and has done nothing, if the query is for the engine.
+// A large part counts towards maxCopies: it has no slot in the queue, so nothing else would bound the row groups in memory.
+func (f *fragment) sendPicks(ctx context.Context, q *duck.Query, send sender) (sent bool, _ error) {
+	result := pickWithoutEngine(q, f.request.PicksWithinDomains)
+	if result == nil {
+		return false, nil
+	}
+	if f.request.Part && result.Feed != nil && result.Feed.RowBytes > pieceBytes {
+		copies := f.copies.Add(1)
+		defer f.copies.Add(-1)
+		if copies > maxCopies {
+			return false, nil
+		}
+	}
+	return true, f.sendRelation(ctx, result, f.pins, send)
+}
+
 // pickWithoutEngine returns the result of a query that only picks columns, or nil if the query needs the engine.
 // Planning 100 columns takes the engine many times as long as the scan takes to find a row, and so does passing a row through it.
 func pickWithoutEngine(q *duck.Query, picks []int32) *duck.TableInput {

@@ -242,8 +242,8 @@ func (f *fragment) rows(ctx context.Context, as role, send sender) error {
 	case f.edits != nil:
 		q.SQL = string(syntax.Edited(q.SQL, f.edits))
 	case len(r.Tables) == 1 && !f.unfiltered && withinDomains(r.Tables[0], &q.Tables[0]):
-		if result := pickWithoutEngine(q, r.PicksWithinDomains); result != nil {
-			return f.sendRelation(ctx, result, f.pins, send)
+		if sent, err := f.sendPicks(ctx, q, send); sent {
+			return err
 		}
 		sorted, err := sortWithoutEngine(ctx, q, r.SortedPicks)
 		if err != nil {

@@ -91,6 +91,37 @@ func TestPickedRowsNeedNoEngine(t *testing.T) {
 	}
 }
 
+// A part takes no slot of the queue, and each backend of a cluster may send as many parts as it has slots.
+func TestFewLargePicksBypassTheEngine(t *testing.T) {
+	b := newBoxes(t, 1, 4)[0]
+	b.load(101, schema1, numbered(t, 1, 100_000))
+	b.load(102, schema1, numbered(t, 1, 300))
+	b.Duck = nil
+	pick := func(tablet int64, send sender) error {
+		return b.Query(t.Context(), &bepb.QueryRequest{
+			QueryId: "q", Part: true, Tables: []*bepb.QueryTable{table("t", columnsPB(schema1...), b.on(tablet))}, ResultTypes: columnsPB(schema1...),
+			Sql: "SELECT * FROM t", PicksWithinDomains: []int32{0, 1, 2},
+		}, send)
+	}
+	// Each reader stalls at its first block, and starts the next one from there.
+	stalled := 0
+	var stall sender
+	stall = func(c *bepb.QueryChunk) error {
+		if c.Block == nil {
+			return nil
+		}
+		stalled++
+		if stalled > 2*maxCopies {
+			return errors.New("no limit")
+		}
+		return errors.Join(pick(102, func(*bepb.QueryChunk) error { return nil }), pick(101, stall))
+	}
+	err := pick(101, stall)
+	if stalled != maxCopies || strings.Count(fmt.Sprint(err), "no query engine") != 1 || b.copies.Load() != 0 {
+		t.Errorf("%d readers hold a row group, and %d are left; want %d, and only the next large one in the engine: %v", stalled, b.copies.Load(), maxCopies, err)
+	}
+}
+
 // TestVersions reads a tablet as it was.
 func TestVersions(t *testing.T) {
 	b := newBoxes(t, 1, 4)[0]
