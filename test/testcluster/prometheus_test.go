@@ -347,7 +347,10 @@ func promPeriods(m metrics) {
 			m.t.Errorf("%+v: got %v", c, err)
 		}
 	}
+	m.warned("while senders write, use DELETE")
 	m.is("sum(count_over_time(m[9d] offset -3d))", 24)
+	m.exec("INSERT OVERWRITE TABLE samples SELECT * FROM samples")
+	m.warned("")
 	m.script("DROP TABLE series\nDROP TABLE samples\nDROP TABLE copy")
 	// No Prometheus has written to these tables. PromQL reads only a series whose day is an instant, as in a restored dump.
 	m.exec("SET time_zone = 'UTC'")
