@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"runtime"
 	"strings"
@@ -33,8 +34,9 @@ const (
 	// outageMemory is the frontends' memory for transactions. It is so small that an outage reaches its limits.
 	outageMemory = 1 << 20
 
-	// maxMessagesPerCommit bounds the messages between nodes for a lone INSERT into three replicas, answers included.
-	maxMessagesPerCommit = 40
+	// maxMessagesPerCommit bounds the messages between nodes for a lone INSERT, answers included.
+	// The three backends of each bucket must also hear of the new version.
+	maxMessagesPerCommit, messagesPerBucket = 28, 6
 	// maxVisitsPerLock bounds the looks at partitions and tablets while a frontend's state is locked once.
 	maxVisitsPerLock = 600
 	// maxVisitsPerOutage bounds the visits to each tablet in longer holds, by all frontends together. A few steps of an outage
@@ -283,36 +285,58 @@ func (c *cluster) metadataBytes() int64 {
 	return size.n
 }
 
-// checkMessagesPerCommit wants an INSERT to take the same few messages in a cluster of any size.
+// checkMessagesPerCommit wants an INSERT to take the same few messages in a cluster of any size. Replicas may still be
+// moving to new backends, whose messages would count too, so the quietest of several rounds decides.
 func (c *cluster) checkMessagesPerCommit() {
-	const inserts = 50
+	const rounds, inserts = 5, 20
 	cl := c.client()
 	cl.warmUp(ungroup)
-	began := time.Now()
-	busy := c.messagesDuring(func() {
-		for range inserts {
-			cl.mustSend(&load{mode: ungroup})
+	var least map[string]int
+	for range rounds {
+		time.Sleep(2 * time.Second)
+		began := time.Now()
+		sent := c.messagesDuring(func() {
+			for range inserts {
+				cl.mustSend(&load{mode: ungroup})
+			}
+		})
+		took := time.Since(began)
+		for service, n := range c.messagesDuring(func() { time.Sleep(took) }) {
+			sent[service] = max(sent[service]-n, 0)
 		}
-	})
-	took := time.Since(began)
-	idle := c.messagesDuring(func() { time.Sleep(took) })
-	each := (busy - idle) / inserts
-	c.note("sim", "a commit takes %d messages", each)
-	if each > maxMessagesPerCommit {
-		c.problem("a commit takes %d messages, want at most %d", each, maxMessagesPerCommit)
+		if least == nil || total(sent) < total(least) {
+			least = sent
+		}
+	}
+	each := total(least) / inserts
+	c.note("sim", "a commit takes %d messages; %d commits take %v", each, inserts, least)
+	if most := maxMessagesPerCommit + messagesPerBucket*c.buckets; each > most {
+		c.problem("a commit takes %d messages, want at most %d", each, most)
 	}
 }
 
-// messagesDuring counts what nodes send each other, except pings.
-func (c *cluster) messagesDuring(f func()) int64 {
-	var n atomic.Int64
+func total(counts map[string]int) (sum int) {
+	for _, n := range counts {
+		sum += n
+	}
+	return sum
+}
+
+// messagesDuring counts what nodes send each other by service, except pings.
+func (c *cluster) messagesDuring(f func()) map[string]int {
+	var mu sync.Mutex
+	counts := map[string]int{}
 	counting := c.arm(&trigger{lasts: true, quiet: true, action: func(o *op) {
 		isPing := o.name == peer.BackendPingService || o.name == peer.FrontendPingService
 		if (o.kind == request || o.kind == reply) && !isPing && o.name != mysqlService {
-			n.Add(1)
+			mu.Lock()
+			defer mu.Unlock()
+			counts[o.name]++
 		}
 	}})
-	defer counting.disarm()
 	f()
-	return n.Load()
+	counting.disarm()
+	mu.Lock()
+	defer mu.Unlock()
+	return maps.Clone(counts)
 }
