@@ -14,11 +14,17 @@ const (
 	forgetAfter  = 30 * time.Minute
 )
 
+// reportAge is how many polls old another frontend's report can be. A backend that recovers is missing from it for
+// that long, which must not restart the wait for a handover.
+const reportAge = 2
+
 // history counts for how many polls in a row each finding has held, so that a passing one has no effect.
 type history struct {
 	worse  int
 	better map[string]int
-	faults map[string]int
+	// lagging counts the polls in which a frontend's report has fewer backends than this one's.
+	lagging map[string]int
+	faults  map[string]int
 	// doublings has the recent handovers for each reason that may have been in vain.
 	doublings    [ableToLead + 1]int
 	lastHandOver time.Time
@@ -44,17 +50,24 @@ func (h *history) successor(s *survey) (id string, why advantage) {
 		clear(h.doublings[:])
 	}
 	var candidates []string
-	better := map[string]int{}
+	better, lagging := map[string]int{}, map[string]int{}
 	for _, id := range slices.Sorted(maps.Keys(s.others)) {
 		why := s.asLeader(s.own, s.others[id])
-		if why != none {
-			better[id] = h.better[id] + 1
+		if why == none {
+			if len(s.others[id].GetMutual()) < len(s.own.GetMutual()) {
+				lagging[id] = h.lagging[id] + 1
+				if lagging[id] <= reportAge {
+					better[id] = h.better[id]
+				}
+			}
+			continue
 		}
+		better[id] = h.better[id] + 1
 		if better[id] > patience<<h.doublings[why] {
 			candidates = append(candidates, id)
 		}
 	}
-	h.better = better
+	h.better, h.lagging = better, lagging
 	id = s.best(candidates, s.others)
 	return id, s.asLeader(s.own, s.others[id])
 }

@@ -55,6 +55,24 @@ func TestRepeatedHandOversWaitLonger(t *testing.T) {
 	}
 }
 
+func TestAnOldReportDoesNotRestartTheWait(t *testing.T) {
+	for lag, want := range map[int]int{reportAge: patience + reportAge, reportAge + 1: 2*patience + reportAge + 1} {
+		var past history
+		for poll := range 100 {
+			other := with()
+			if poll >= patience && poll < patience+lag {
+				other = with(reaches(1))
+			}
+			if to, _ := past.successor(surveyOf(with(diskMs(200)), other, nil)); to != "" || poll == want {
+				if to != "b" || poll != want {
+					t.Errorf("with a lag of %d polls, the successor at poll %d is %q, want b at %d", lag, poll, to, want)
+				}
+				break
+			}
+		}
+	}
+}
+
 func TestFaultsAreNamed(t *testing.T) {
 	n := names{map[string]string{"a": "a:1", "b": "b:1", "c": "c:1"}, map[int64]*meta.Backend{3: {Host: "x", HeartbeatPort: 2}}}
 	for _, c := range []struct {
