@@ -46,7 +46,7 @@ func TestFromFileToChart(t *testing.T) {
 
 	b.view("overview")
 	path := b.drop("weather.csv", weather())
-	b.see(`weather.csv .*4 columns.* time DATETIME city STRING temperature DECIMAL\(18,1\) humidity BIGINT 2025-05-01 00:00:00 Oslo`)
+	b.see(`weather.csv .*4 columns.* time DATETIME\(6\) city STRING temperature DECIMAL\(18,4\) humidity BIGINT 2025-05-01 00:00:00 Oslo`)
 	b.until("document.activeElement.id === 'load'")
 	b.shoot("import-preview")
 	b.choose("Create table and load")
@@ -56,7 +56,7 @@ func TestFromFileToChart(t *testing.T) {
 	b.see(`Cairo [\d.]+ Lisbon [\d.]+ Oslo [\d.]+ avg_temperature by hour and city · 2025-05-14 23:00:00`)
 	b.until(`[...document.querySelectorAll('.chart .curve')].filter(c => c.getBBox().width > 99 && c.getBBox().height > 10).length === 3`)
 	b.press("[data-do=toggleTable]")
-	b.see(`weather \S* ?time datetime city text temperature decimal\(18,1\)`)
+	b.see(`weather \S* ?time datetime\(6\) city text temperature decimal\(18,4\)`)
 	b.shoot("chart")
 	b.keys(".chart .area", kb.Home+kb.ArrowRight)
 	b.see("· 2025-05-01 01:00:00")
