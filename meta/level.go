@@ -90,12 +90,16 @@ import (
 //
 //   - a small direct write travels in one message, and a backend may forward an urgent load;
 //   - partition.retention_bytes does not count what statements and compactions add (Exemption);
+//   - read_own_writes = all can be set globally, and leaves empty groups open;
 //   - a DELETE from a table of series raises its epoch;
 //   - a restored partition keeps the time of its last write.
 var FeatureLevel = 7 + uint32(len(trial))
 
 // ForwardLevel is the feature level from which a backend takes a small direct write in one message, and knows urgent loads.
 const ForwardLevel = 7
+
+// ReadAllLevel is the feature level from which every frontend knows read_own_writes = all, and every backend names its empty groups.
+const ReadAllLevel = 7
 
 // CatalogLeaseLevel is the feature level from which every leader respects leases on the catalog.
 const CatalogLeaseLevel = 6

@@ -6804,6 +6804,105 @@ func (*SealReply) Descriptor() ([]byte, []int) {
 	return file_bepb_be_proto_rawDescGZIP(), []int{83}
 }
 
+// FlushRequest has a table's async groups committed for a reader (peer.FlushService). It needs feature level 7.
+type FlushRequest struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	TableId int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	// The groups up to this transaction id are meant.
+	Through       int64 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FlushRequest) Reset() {
+	*x = FlushRequest{}
+	mi := &file_bepb_be_proto_msgTypes[84]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FlushRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FlushRequest) ProtoMessage() {}
+
+func (x *FlushRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[84]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FlushRequest.ProtoReflect.Descriptor instead.
+func (*FlushRequest) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{84}
+}
+
+func (x *FlushRequest) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *FlushRequest) GetThrough() int64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
+type FlushReply struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The labels of the groups that had no load when the request came. They stay open.
+	Empty         []string `protobuf:"bytes,1,rep,name=empty,proto3" json:"empty,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FlushReply) Reset() {
+	*x = FlushReply{}
+	mi := &file_bepb_be_proto_msgTypes[85]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FlushReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FlushReply) ProtoMessage() {}
+
+func (x *FlushReply) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[85]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FlushReply.ProtoReflect.Descriptor instead.
+func (*FlushReply) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{85}
+}
+
+func (x *FlushReply) GetEmpty() []string {
+	if x != nil {
+		return x.Empty
+	}
+	return nil
+}
+
 type AwaitCatalogRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
@@ -6813,7 +6912,7 @@ type AwaitCatalogRequest struct {
 
 func (x *AwaitCatalogRequest) Reset() {
 	*x = AwaitCatalogRequest{}
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6825,7 +6924,7 @@ func (x *AwaitCatalogRequest) String() string {
 func (*AwaitCatalogRequest) ProtoMessage() {}
 
 func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6838,7 +6937,7 @@ func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{84}
+	return file_bepb_be_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *AwaitCatalogRequest) GetIndex() uint64 {
@@ -6856,7 +6955,7 @@ type AwaitCatalogReply struct {
 
 func (x *AwaitCatalogReply) Reset() {
 	*x = AwaitCatalogReply{}
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6868,7 +6967,7 @@ func (x *AwaitCatalogReply) String() string {
 func (*AwaitCatalogReply) ProtoMessage() {}
 
 func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6881,7 +6980,7 @@ func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogReply.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{85}
+	return file_bepb_be_proto_rawDescGZIP(), []int{87}
 }
 
 type StatusRequest struct {
@@ -6898,7 +6997,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6910,7 +7009,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6923,7 +7022,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{86}
+	return file_bepb_be_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *StatusRequest) GetTableIds() []int64 {
@@ -6967,7 +7066,7 @@ type Vitals struct {
 
 func (x *Vitals) Reset() {
 	*x = Vitals{}
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6979,7 +7078,7 @@ func (x *Vitals) String() string {
 func (*Vitals) ProtoMessage() {}
 
 func (x *Vitals) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6992,7 +7091,7 @@ func (x *Vitals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vitals.ProtoReflect.Descriptor instead.
 func (*Vitals) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{87}
+	return file_bepb_be_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Vitals) GetPeers() map[int64]*Probe {
@@ -7048,7 +7147,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7060,7 +7159,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7073,7 +7172,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{88}
+	return file_bepb_be_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Probe) GetSilent() bool {
@@ -7110,7 +7209,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7122,7 +7221,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7135,7 +7234,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{89}
+	return file_bepb_be_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -7195,7 +7294,7 @@ type TableActivity struct {
 
 func (x *TableActivity) Reset() {
 	*x = TableActivity{}
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7207,7 +7306,7 @@ func (x *TableActivity) String() string {
 func (*TableActivity) ProtoMessage() {}
 
 func (x *TableActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7220,7 +7319,7 @@ func (x *TableActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableActivity.ProtoReflect.Descriptor instead.
 func (*TableActivity) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{90}
+	return file_bepb_be_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *TableActivity) GetTableId() int64 {
@@ -7274,7 +7373,7 @@ type OpenGroup struct {
 
 func (x *OpenGroup) Reset() {
 	*x = OpenGroup{}
-	mi := &file_bepb_be_proto_msgTypes[91]
+	mi := &file_bepb_be_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7286,7 +7385,7 @@ func (x *OpenGroup) String() string {
 func (*OpenGroup) ProtoMessage() {}
 
 func (x *OpenGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[91]
+	mi := &file_bepb_be_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7299,7 +7398,7 @@ func (x *OpenGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenGroup.ProtoReflect.Descriptor instead.
 func (*OpenGroup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{91}
+	return file_bepb_be_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *OpenGroup) GetAsync() bool {
@@ -7367,7 +7466,7 @@ type LoadSecond struct {
 
 func (x *LoadSecond) Reset() {
 	*x = LoadSecond{}
-	mi := &file_bepb_be_proto_msgTypes[92]
+	mi := &file_bepb_be_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7379,7 +7478,7 @@ func (x *LoadSecond) String() string {
 func (*LoadSecond) ProtoMessage() {}
 
 func (x *LoadSecond) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[92]
+	mi := &file_bepb_be_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7392,7 +7491,7 @@ func (x *LoadSecond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadSecond.ProtoReflect.Descriptor instead.
 func (*LoadSecond) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{92}
+	return file_bepb_be_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *LoadSecond) GetLoads() int64 {
@@ -7446,7 +7545,7 @@ type TrashRequest struct {
 
 func (x *TrashRequest) Reset() {
 	*x = TrashRequest{}
-	mi := &file_bepb_be_proto_msgTypes[93]
+	mi := &file_bepb_be_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7458,7 +7557,7 @@ func (x *TrashRequest) String() string {
 func (*TrashRequest) ProtoMessage() {}
 
 func (x *TrashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[93]
+	mi := &file_bepb_be_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7471,7 +7570,7 @@ func (x *TrashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashRequest.ProtoReflect.Descriptor instead.
 func (*TrashRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{93}
+	return file_bepb_be_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *TrashRequest) GetClean() bool {
@@ -7490,7 +7589,7 @@ type TrashReply struct {
 
 func (x *TrashReply) Reset() {
 	*x = TrashReply{}
-	mi := &file_bepb_be_proto_msgTypes[94]
+	mi := &file_bepb_be_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7502,7 +7601,7 @@ func (x *TrashReply) String() string {
 func (*TrashReply) ProtoMessage() {}
 
 func (x *TrashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[94]
+	mi := &file_bepb_be_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7515,7 +7614,7 @@ func (x *TrashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashReply.ProtoReflect.Descriptor instead.
 func (*TrashReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{94}
+	return file_bepb_be_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *TrashReply) GetRoots() []*RootTrash {
@@ -7537,7 +7636,7 @@ type RootTrash struct {
 
 func (x *RootTrash) Reset() {
 	*x = RootTrash{}
-	mi := &file_bepb_be_proto_msgTypes[95]
+	mi := &file_bepb_be_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7549,7 +7648,7 @@ func (x *RootTrash) String() string {
 func (*RootTrash) ProtoMessage() {}
 
 func (x *RootTrash) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[95]
+	mi := &file_bepb_be_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7562,7 +7661,7 @@ func (x *RootTrash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootTrash.ProtoReflect.Descriptor instead.
 func (*RootTrash) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{95}
+	return file_bepb_be_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *RootTrash) GetPath() string {
@@ -7600,7 +7699,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[96]
+	mi := &file_bepb_be_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7612,7 +7711,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[96]
+	mi := &file_bepb_be_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7625,7 +7724,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{96}
+	return file_bepb_be_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -7658,7 +7757,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[97]
+	mi := &file_bepb_be_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7670,7 +7769,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[97]
+	mi := &file_bepb_be_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7683,7 +7782,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{97}
+	return file_bepb_be_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -7721,7 +7820,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[98]
+	mi := &file_bepb_be_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7733,7 +7832,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[98]
+	mi := &file_bepb_be_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7746,7 +7845,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{98}
+	return file_bepb_be_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -7889,7 +7988,7 @@ type MeasureTabletRequest struct {
 
 func (x *MeasureTabletRequest) Reset() {
 	*x = MeasureTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[99]
+	mi := &file_bepb_be_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7901,7 +8000,7 @@ func (x *MeasureTabletRequest) String() string {
 func (*MeasureTabletRequest) ProtoMessage() {}
 
 func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[99]
+	mi := &file_bepb_be_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7914,7 +8013,7 @@ func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletRequest.ProtoReflect.Descriptor instead.
 func (*MeasureTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{99}
+	return file_bepb_be_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *MeasureTabletRequest) GetPartitionId() int64 {
@@ -7964,7 +8063,7 @@ type MeasureTabletReply struct {
 
 func (x *MeasureTabletReply) Reset() {
 	*x = MeasureTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[100]
+	mi := &file_bepb_be_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7976,7 +8075,7 @@ func (x *MeasureTabletReply) String() string {
 func (*MeasureTabletReply) ProtoMessage() {}
 
 func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[100]
+	mi := &file_bepb_be_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7989,7 +8088,7 @@ func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletReply.ProtoReflect.Descriptor instead.
 func (*MeasureTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{100}
+	return file_bepb_be_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *MeasureTabletReply) GetBytes() int64 {
@@ -8662,7 +8761,13 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x03R\athrough\x12\x16\n" +
 	"\x06reader\x18\x03 \x01(\bR\x06reader\"\v\n" +
-	"\tSealReply\"+\n" +
+	"\tSealReply\"C\n" +
+	"\fFlushRequest\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x18\n" +
+	"\athrough\x18\x02 \x01(\x03R\athrough\"\"\n" +
+	"\n" +
+	"FlushReply\x12\x14\n" +
+	"\x05empty\x18\x01 \x03(\tR\x05empty\"+\n" +
 	"\x13AwaitCatalogRequest\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\"\x13\n" +
 	"\x11AwaitCatalogReply\"Z\n" +
@@ -8830,7 +8935,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 }
 
 var file_bepb_be_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 112)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 114)
 var file_bepb_be_proto_goTypes = []any{
 	(SalvageRequest_Step)(0),       // 0: dorisgo.bepb.SalvageRequest.Step
 	(*LoadItem)(nil),               // 1: dorisgo.bepb.LoadItem
@@ -8917,51 +9022,53 @@ var file_bepb_be_proto_goTypes = []any{
 	(*FragmentProfile)(nil),        // 82: dorisgo.bepb.FragmentProfile
 	(*SealRequest)(nil),            // 83: dorisgo.bepb.SealRequest
 	(*SealReply)(nil),              // 84: dorisgo.bepb.SealReply
-	(*AwaitCatalogRequest)(nil),    // 85: dorisgo.bepb.AwaitCatalogRequest
-	(*AwaitCatalogReply)(nil),      // 86: dorisgo.bepb.AwaitCatalogReply
-	(*StatusRequest)(nil),          // 87: dorisgo.bepb.StatusRequest
-	(*Vitals)(nil),                 // 88: dorisgo.bepb.Vitals
-	(*Probe)(nil),                  // 89: dorisgo.bepb.Probe
-	(*StatusReply)(nil),            // 90: dorisgo.bepb.StatusReply
-	(*TableActivity)(nil),          // 91: dorisgo.bepb.TableActivity
-	(*OpenGroup)(nil),              // 92: dorisgo.bepb.OpenGroup
-	(*LoadSecond)(nil),             // 93: dorisgo.bepb.LoadSecond
-	(*TrashRequest)(nil),           // 94: dorisgo.bepb.TrashRequest
-	(*TrashReply)(nil),             // 95: dorisgo.bepb.TrashReply
-	(*RootTrash)(nil),              // 96: dorisgo.bepb.RootTrash
-	(*StreamLoadsRequest)(nil),     // 97: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 98: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 99: dorisgo.bepb.StreamLoadRecord
-	(*MeasureTabletRequest)(nil),   // 100: dorisgo.bepb.MeasureTabletRequest
-	(*MeasureTabletReply)(nil),     // 101: dorisgo.bepb.MeasureTabletReply
-	nil,                            // 102: dorisgo.bepb.DirectReply.HeadersEntry
-	nil,                            // 103: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 104: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 105: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 106: dorisgo.bepb.PinFilesRequest.KnownEntry
-	nil,                            // 107: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 108: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 109: dorisgo.bepb.Vitals.PeersEntry
-	nil,                            // 110: dorisgo.bepb.Vitals.FrontendsEntry
-	nil,                            // 111: dorisgo.bepb.Vitals.DisksEntry
-	nil,                            // 112: dorisgo.bepb.StatusReply.WalsEntry
-	(*RepositoryRequest)(nil),      // 113: dorisgo.bepb.RepositoryRequest
-	(*SaveTabletsRequest)(nil),     // 114: dorisgo.bepb.SaveTabletsRequest
-	(*RestoreTabletRequest)(nil),   // 115: dorisgo.bepb.RestoreTabletRequest
-	(*RenewFilesRequest)(nil),      // 116: dorisgo.bepb.RenewFilesRequest
-	(*CheckJobRequest)(nil),        // 117: dorisgo.bepb.CheckJobRequest
-	(*RoutineJob)(nil),             // 118: dorisgo.bepb.RoutineJob
-	(*CoolTabletRequest)(nil),      // 119: dorisgo.bepb.CoolTabletRequest
-	(*ResourceRequest)(nil),        // 120: dorisgo.bepb.ResourceRequest
-	(*RepositoryReply)(nil),        // 121: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 122: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 123: dorisgo.bepb.RestoreTabletReply
-	(*PinFilesReply)(nil),          // 124: dorisgo.bepb.PinFilesReply
-	(*RenewFilesReply)(nil),        // 125: dorisgo.bepb.RenewFilesReply
-	(*KafkaTopic)(nil),             // 126: dorisgo.bepb.KafkaTopic
-	(*TaskReport)(nil),             // 127: dorisgo.bepb.TaskReport
-	(*CoolTabletReply)(nil),        // 128: dorisgo.bepb.CoolTabletReply
-	(*ResourceReply)(nil),          // 129: dorisgo.bepb.ResourceReply
+	(*FlushRequest)(nil),           // 85: dorisgo.bepb.FlushRequest
+	(*FlushReply)(nil),             // 86: dorisgo.bepb.FlushReply
+	(*AwaitCatalogRequest)(nil),    // 87: dorisgo.bepb.AwaitCatalogRequest
+	(*AwaitCatalogReply)(nil),      // 88: dorisgo.bepb.AwaitCatalogReply
+	(*StatusRequest)(nil),          // 89: dorisgo.bepb.StatusRequest
+	(*Vitals)(nil),                 // 90: dorisgo.bepb.Vitals
+	(*Probe)(nil),                  // 91: dorisgo.bepb.Probe
+	(*StatusReply)(nil),            // 92: dorisgo.bepb.StatusReply
+	(*TableActivity)(nil),          // 93: dorisgo.bepb.TableActivity
+	(*OpenGroup)(nil),              // 94: dorisgo.bepb.OpenGroup
+	(*LoadSecond)(nil),             // 95: dorisgo.bepb.LoadSecond
+	(*TrashRequest)(nil),           // 96: dorisgo.bepb.TrashRequest
+	(*TrashReply)(nil),             // 97: dorisgo.bepb.TrashReply
+	(*RootTrash)(nil),              // 98: dorisgo.bepb.RootTrash
+	(*StreamLoadsRequest)(nil),     // 99: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 100: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 101: dorisgo.bepb.StreamLoadRecord
+	(*MeasureTabletRequest)(nil),   // 102: dorisgo.bepb.MeasureTabletRequest
+	(*MeasureTabletReply)(nil),     // 103: dorisgo.bepb.MeasureTabletReply
+	nil,                            // 104: dorisgo.bepb.DirectReply.HeadersEntry
+	nil,                            // 105: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 106: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 107: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 108: dorisgo.bepb.PinFilesRequest.KnownEntry
+	nil,                            // 109: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 110: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 111: dorisgo.bepb.Vitals.PeersEntry
+	nil,                            // 112: dorisgo.bepb.Vitals.FrontendsEntry
+	nil,                            // 113: dorisgo.bepb.Vitals.DisksEntry
+	nil,                            // 114: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 115: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 116: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 117: dorisgo.bepb.RestoreTabletRequest
+	(*RenewFilesRequest)(nil),      // 118: dorisgo.bepb.RenewFilesRequest
+	(*CheckJobRequest)(nil),        // 119: dorisgo.bepb.CheckJobRequest
+	(*RoutineJob)(nil),             // 120: dorisgo.bepb.RoutineJob
+	(*CoolTabletRequest)(nil),      // 121: dorisgo.bepb.CoolTabletRequest
+	(*ResourceRequest)(nil),        // 122: dorisgo.bepb.ResourceRequest
+	(*RepositoryReply)(nil),        // 123: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 124: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 125: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 126: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 127: dorisgo.bepb.RenewFilesReply
+	(*KafkaTopic)(nil),             // 128: dorisgo.bepb.KafkaTopic
+	(*TaskReport)(nil),             // 129: dorisgo.bepb.TaskReport
+	(*CoolTabletReply)(nil),        // 130: dorisgo.bepb.CoolTabletReply
+	(*ResourceReply)(nil),          // 131: dorisgo.bepb.ResourceReply
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	20,  // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -8973,15 +9080,15 @@ var file_bepb_be_proto_depIdxs = []int32{
 	1,   // 6: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	4,   // 7: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	12,  // 8: dorisgo.bepb.DirectWriteRequest.head:type_name -> dorisgo.bepb.DirectHead
-	102, // 9: dorisgo.bepb.DirectReply.headers:type_name -> dorisgo.bepb.DirectReply.HeadersEntry
+	104, // 9: dorisgo.bepb.DirectReply.headers:type_name -> dorisgo.bepb.DirectReply.HeadersEntry
 	14,  // 10: dorisgo.bepb.DirectReply.refusals:type_name -> dorisgo.bepb.DirectRefusal
 	16,  // 11: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	103, // 12: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	105, // 12: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	18,  // 13: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
 	18,  // 14: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	19,  // 15: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	27,  // 16: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	104, // 17: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	106, // 17: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	30,  // 18: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	34,  // 19: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	32,  // 20: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -8991,7 +9098,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	28,  // 24: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	37,  // 25: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	35,  // 26: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	105, // 27: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	107, // 27: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	36,  // 28: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	27,  // 29: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	35,  // 30: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
@@ -9001,7 +9108,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	54,  // 34: dorisgo.bepb.SalvageReply.lost:type_name -> dorisgo.bepb.LostRowset
 	18,  // 35: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	55,  // 36: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
-	106, // 37: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
+	108, // 37: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
 	58,  // 38: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
 	18,  // 39: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
 	59,  // 40: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
@@ -9035,29 +9142,29 @@ var file_bepb_be_proto_depIdxs = []int32{
 	79,  // 68: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
 	80,  // 69: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
 	78,  // 70: dorisgo.bepb.QueryRequest.sorted_picks:type_name -> dorisgo.bepb.SortedPicks
-	107, // 71: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	109, // 71: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
 	18,  // 72: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	108, // 73: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	110, // 73: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
 	18,  // 74: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
 	82,  // 75: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	109, // 76: dorisgo.bepb.Vitals.peers:type_name -> dorisgo.bepb.Vitals.PeersEntry
-	110, // 77: dorisgo.bepb.Vitals.frontends:type_name -> dorisgo.bepb.Vitals.FrontendsEntry
-	111, // 78: dorisgo.bepb.Vitals.disks:type_name -> dorisgo.bepb.Vitals.DisksEntry
-	112, // 79: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	91,  // 80: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	93,  // 81: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	88,  // 82: dorisgo.bepb.StatusReply.vitals:type_name -> dorisgo.bepb.Vitals
-	92,  // 83: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	96,  // 84: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
-	99,  // 85: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	89,  // 86: dorisgo.bepb.Vitals.PeersEntry.value:type_name -> dorisgo.bepb.Probe
-	89,  // 87: dorisgo.bepb.Vitals.FrontendsEntry.value:type_name -> dorisgo.bepb.Probe
-	89,  // 88: dorisgo.bepb.Vitals.DisksEntry.value:type_name -> dorisgo.bepb.Probe
+	111, // 76: dorisgo.bepb.Vitals.peers:type_name -> dorisgo.bepb.Vitals.PeersEntry
+	112, // 77: dorisgo.bepb.Vitals.frontends:type_name -> dorisgo.bepb.Vitals.FrontendsEntry
+	113, // 78: dorisgo.bepb.Vitals.disks:type_name -> dorisgo.bepb.Vitals.DisksEntry
+	114, // 79: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	93,  // 80: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	95,  // 81: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	90,  // 82: dorisgo.bepb.StatusReply.vitals:type_name -> dorisgo.bepb.Vitals
+	94,  // 83: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	98,  // 84: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
+	101, // 85: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	91,  // 86: dorisgo.bepb.Vitals.PeersEntry.value:type_name -> dorisgo.bepb.Probe
+	91,  // 87: dorisgo.bepb.Vitals.FrontendsEntry.value:type_name -> dorisgo.bepb.Probe
+	91,  // 88: dorisgo.bepb.Vitals.DisksEntry.value:type_name -> dorisgo.bepb.Probe
 	25,  // 89: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
 	77,  // 90: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	87,  // 91: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	89,  // 91: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
 	5,   // 92: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
-	85,  // 93: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	87,  // 93: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
 	83,  // 94: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
 	40,  // 95: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
 	42,  // 96: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
@@ -9065,29 +9172,29 @@ var file_bepb_be_proto_depIdxs = []int32{
 	21,  // 98: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
 	23,  // 99: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
 	48,  // 100: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
-	100, // 101: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
+	102, // 101: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
 	50,  // 102: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
 	52,  // 103: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
 	29,  // 104: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	113, // 105: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	114, // 106: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	115, // 107: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	94,  // 108: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
-	97,  // 109: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	115, // 105: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	116, // 106: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	117, // 107: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	96,  // 108: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
+	99,  // 109: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
 	8,   // 110: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
 	15,  // 111: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
 	11,  // 112: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
 	56,  // 113: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
-	116, // 114: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
-	117, // 115: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
-	118, // 116: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
-	119, // 117: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
-	120, // 118: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
+	118, // 114: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
+	119, // 115: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
+	120, // 116: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
+	121, // 117: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
+	122, // 118: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
 	26,  // 119: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
 	81,  // 120: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	90,  // 121: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	92,  // 121: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
 	6,   // 122: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	86,  // 123: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	88,  // 123: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
 	84,  // 124: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
 	41,  // 125: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
 	43,  // 126: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
@@ -9095,24 +9202,24 @@ var file_bepb_be_proto_depIdxs = []int32{
 	22,  // 128: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
 	24,  // 129: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
 	49,  // 130: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	101, // 131: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
+	103, // 131: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
 	51,  // 132: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
 	53,  // 133: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
 	31,  // 134: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	121, // 135: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	122, // 136: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	123, // 137: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	95,  // 138: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
-	98,  // 139: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	123, // 135: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	124, // 136: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	125, // 137: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	97,  // 138: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	100, // 139: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
 	10,  // 140: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
 	17,  // 141: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
 	13,  // 142: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
-	124, // 143: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	125, // 144: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	126, // 145: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
-	127, // 146: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
-	128, // 147: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
-	129, // 148: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
+	126, // 143: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	127, // 144: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	128, // 145: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
+	129, // 146: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
+	130, // 147: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
+	131, // 148: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
 	119, // [119:149] is the sub-list for method output_type
 	89,  // [89:119] is the sub-list for method input_type
 	89,  // [89:89] is the sub-list for extension type_name
@@ -9139,7 +9246,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   112,
+			NumMessages:   114,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

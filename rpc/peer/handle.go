@@ -22,6 +22,8 @@ const (
 	DirectService = "direct"
 	// LookupService takes reads by key: bepb.LookupRequest, LookupReply.
 	LookupService = "lookup"
+	// FlushService takes the requests of readers that wait for async groups: bepb.FlushRequest, FlushReply.
+	FlushService = "flush"
 )
 
 // WitnessService is that of a BE for the BEs whose WALs it keeps copies of. Its messages are
