@@ -202,6 +202,22 @@ func TestDamagedPebble(t *testing.T) {
 	}
 }
 
+// A MANIFEST that is cut before its first flush leaves an empty Pebble, without even the root's identity.
+func TestAManifestCutBeforeItsFirstFlush(t *testing.T) {
+	c := newFixture(t, 3, false)
+	c = c.on(t, c.disk)
+	files, logs := c.parquet("/r1"), c.files(".log")
+	for _, path := range logs[:len(logs)-1] { // Pebble may not have reused them yet
+		c.harm("gone", path, 0)
+	}
+	c.harm("cut", c.files("MANIFEST")[0], 8*100)
+	c.start()
+	defer c.stop()
+	if intact := c.judge(); intact != 0 || !c.Roots()[0].Repaired || c.parquet("/r1") < files {
+		t.Errorf("%d tablets are intact, %d of %d Parquet files are kept, root %+v", intact, c.parquet("/r1"), files, c.Roots()[0])
+	}
+}
+
 // A running engine mends a bit for the read or compaction that meets it, and asks to be opened again
 // after anything worse.
 func TestDamageWhileOpen(t *testing.T) {

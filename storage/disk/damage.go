@@ -102,7 +102,7 @@ func (r *Root) awaitRepair(cause error, note Damage) error {
 			return r.Fail(err.Error())
 		}
 	}
-	if r.failure.CompareAndSwap(nil, new(fmt.Errorf("storage root %s is out of service: %w", r.Path, ErrDamaged))) {
+	if r.leaveService(fmt.Errorf("storage root %s is out of service: %w", r.Path, ErrDamaged)) {
 		r.Log.Error("a file of the key-value store is damaged", "root", r.Path, "err", cause)
 		r.opts.Damaged()
 	}

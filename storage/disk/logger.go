@@ -49,15 +49,10 @@ func pebbleEvents(r *Root) *pebble.EventListener {
 				log.Error("pebble: background error", "err", err)
 			}
 		},
-		FlushEnd: func(pebble.FlushInfo) { r.Flushes.Add(1) },
-		DiskSlow: func(i pebble.DiskSlowInfo) { log.Warn("pebble: disk is slow", "info", i.String()) },
-		WriteStallBegin: func(i pebble.WriteStallBeginInfo) {
-			r.stalledSince.Store(new(r.opts.Now()))
-			log.Warn("pebble: writes stalled", "reason", i.Reason)
-		},
-		WriteStallEnd: func() {
-			r.stalledSince.Store(nil)
-			log.Info("pebble: writes resumed")
-		},
+		FlushEnd:        func(pebble.FlushInfo) { r.Flushes.Add(1) },
+		DiskSlow:        func(i pebble.DiskSlowInfo) { log.Warn("pebble: disk is slow", "info", i.String()) },
+		CompactionEnd:   func(pebble.CompactionInfo) { r.stall.notify() },
+		WriteStallBegin: func(i pebble.WriteStallBeginInfo) { r.beginStall(&r.stall.forFlush, i.Reason) },
+		WriteStallEnd:   func() { r.endStall(&r.stall.forFlush) },
 	}
 }

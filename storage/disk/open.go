@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -38,6 +39,7 @@ const pebbleFormat = pebble.FormatTableFormatV6
 func Open(ctx context.Context, path string, o Options) (r *Root, err error) {
 	r = &Root{Path: path, FS: o.FS, Log: o.Logger, opts: o}
 	r.dur.wake = make(chan struct{}, 1)
+	r.stall.turn, r.stall.wake = make(chan struct{}, 1), make(chan struct{}, 1)
 	if !o.SyncAtOnce {
 		r.shared.gatherer.Enough = enoughWrites
 	}
@@ -122,12 +124,16 @@ func (r *Root) format() error {
 	if err := r.startOver(dirData, dirTrash); err != nil {
 		return err
 	}
-	if err := r.SetSync(record.Key(record.KeyIdentity), record.Root{Format: FormatVersion, UUID: r.UUID}.Encode()); err != nil {
+	if err := r.storeIdentity(); err != nil {
 		return err
 	}
 	r.id.ready = true
 	r.Log.Info("storage root is formatted", "root", r.Path, "uuid", r.UUID.String())
 	return writeIdentity(r.FS, r.Path, r.id)
+}
+
+func (r *Root) storeIdentity() error {
+	return r.SetSync(record.Key(record.KeyIdentity), record.Root{Format: FormatVersion, UUID: r.UUID}.Encode())
 }
 
 // startOver gives a root an empty Pebble, and empties some of its other directories too.
@@ -157,6 +163,7 @@ func (r *Root) pebbleOptions() *pebble.Options {
 		Logger:             pebbleLogger{r.Log.With("root", r.Path), func(msg string) { _ = r.Fail(msg) }},
 		EventListener:      pebbleEvents(r),
 	}
+	o.L0StopWritesThreshold = math.MaxInt32 // see stall
 	// A lookup by key then reads one level, not each. The other levels inherit it.
 	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
 	// Inline rows are large, and their keys rise. A table that ends with them overlaps fewer
@@ -193,6 +200,9 @@ func (r *Root) checkPebble() error {
 	v, err := r.Get(record.Key(record.KeyIdentity))
 	if err != nil {
 		return err
+	}
+	if v == nil && r.Damage().Behind { // the lost writes go back to the very first
+		return r.storeIdentity()
 	}
 	if v == nil {
 		return corrupt("its Pebble is new although the root has an identity: %s", r.setPebbleAside())

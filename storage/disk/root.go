@@ -7,6 +7,7 @@
 package disk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -100,8 +101,7 @@ type Root struct {
 	waitsFor atomic.Pointer[error]
 	// Flushes counts the memtables that Pebble has written to its files.
 	Flushes atomic.Int64
-	// stalledSince is when Pebble began to hold back writes, nil while it does not.
-	stalledSince atomic.Pointer[time.Time]
+	stall   stall
 	// refusal is the last write of new rows that was refused for lack of space, nil before.
 	refusal atomic.Pointer[refusal]
 
@@ -119,12 +119,18 @@ func (r *Root) Err() error {
 
 // Fail takes the root out of service for good.
 func (r *Root) Fail(msg string) error {
-	err := error(doriserr.New(doriserr.Internal, "storage root %s is out of service: %s", r.Path, msg))
-	if r.failure.CompareAndSwap(nil, &err) {
+	err := doriserr.New(doriserr.Internal, "storage root %s is out of service: %s", r.Path, msg)
+	if r.leaveService(err) {
 		r.Log.Error("storage root is out of service", "root", r.Path, "err", msg)
 		r.opts.Failed(msg)
 	}
 	return r.Err()
+}
+
+// leaveService reports whether err is the root's first failure.
+func (r *Root) leaveService(err error) bool {
+	defer r.stall.notify()
+	return r.failure.CompareAndSwap(nil, &err)
 }
 
 // Apply commits a batch without an fsync; AfterDurable tells when it is durable.
@@ -169,11 +175,12 @@ func (r *Root) SetSync(k, v []byte) error {
 }
 
 func (r *Root) commit(b *pebble.Batch, o *pebble.WriteOptions) error {
+	if r.ReadOnly {
+		return cmp.Or(r.Err(), r.ErrFull())
+	}
+	r.awaitCompactions()
 	if err := r.Err(); err != nil {
 		return err
-	}
-	if r.ReadOnly {
-		return r.ErrFull()
 	}
 	if err := r.DB.Apply(b, o); err != nil {
 		return r.Fail(err.Error())
@@ -223,15 +230,6 @@ func (r *Root) Scan(ctx context.Context, letter byte, f func(k, v []byte) error)
 		}
 	}
 	return errors.Join(err, it.Close())
-}
-
-// longestStall is far more than compactions need to catch up. A longer stall means that the disk hangs.
-const longestStall = 2 * time.Minute
-
-// Stalled reports whether Pebble holds back writes until its compactions have caught up.
-func (r *Root) Stalled() bool {
-	since := r.stalledSince.Load()
-	return since != nil && r.opts.Now().Sub(*since) < longestStall
 }
 
 // DataDir has a directory for each tablet.
