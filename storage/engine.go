@@ -13,6 +13,7 @@ import (
 	"dorisgo/internal/retry"
 	"dorisgo/storage/compaction"
 	"dorisgo/storage/disk"
+	"dorisgo/storage/mend"
 	"dorisgo/storage/record"
 	"dorisgo/storage/repair"
 	"dorisgo/storage/replica"
@@ -144,6 +145,9 @@ func openOnce(ctx context.Context, opts Options) (e *Engine, err error) {
 	e.healthy.Store(int64(len(opts.Roots)))
 	for i, ro := range opts.Roots {
 		r, err := e.openRoot(ctx, ro.Path)
+		if mend.IOError(err) && len(opts.Roots) > 1 {
+			return e, fmt.Errorf("%w. To start without this disk, remove it from storage_root_path", err)
+		}
 		if err != nil {
 			return e, err
 		}

@@ -241,6 +241,22 @@ func badSector(path string, at int64) func(errorfs.Op) bool {
 	}
 }
 
+// Starting without a disk would give up its replicas and WALs, which only the operator may do.
+func TestAStartWithABrokenDiskNamesTheWayOut(t *testing.T) {
+	d := newFlakyDisk(vfs.NewCrashableMem())
+	o := flakyOptions(d.fs(), 2)
+	closeEngine(t, open(t, o))
+	d.fail(func(op errorfs.Op) bool { return strings.HasPrefix(op.Path, "/r1") })
+	_, err := storage.Open(t.Context(), o)
+	for _, want := range []string{"/r1", syscall.EIO.Error(), "remove it from storage_root_path"} {
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("the error lacks %q: %v", want, err)
+		}
+	}
+	d.fail(nil)
+	closeEngine(t, open(t, o))
+}
+
 // A start gives up what it cannot read only when it is told to, and keeps the file whole.
 func TestUnreadableFileAtAStart(t *testing.T) {
 	f := newFixture(t, 2, false)
