@@ -260,7 +260,8 @@ const adoptEvery = 5 * time.Second
 func retryWALs(ctx context.Context, c *catalog.Catalog, replay func()) {
 	before, left, seen := 0, 0, uint64(0)
 	c.OnChange(ctx, func() {
-		alive, leaving, newest := c.Live(), c.Leaving(), c.TablesIndex()
+		alive, leaving := c.Live(), c.Leaving()
+		newest := c.TablesIndex()
 		if alive != before || leaving > left || newest > seen {
 			replay()
 		}

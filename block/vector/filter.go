@@ -174,7 +174,8 @@ func (f *Filter) numbers(s *scratch, v *Vector, rows []int32) {
 		s.rows = out[:n]
 		return
 	}
-	within, low, high := false, int64(1), int64(0)
+	within := false
+	low, high := int64(1), int64(0)
 	for i, number := range s.numbers {
 		if number < low || number > high { // neighboring keys and times mostly share their range or gap
 			within, low, high = f.around(number)

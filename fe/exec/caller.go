@@ -97,7 +97,7 @@ func (cl *caller) awaitAcknowledged(ctx context.Context, tables ...*meta.Table) 
 	return cl.srv.Dispatch.AwaitAcknowledged(ctx, cl.visibleWait(), tables...)
 }
 
-// warnAboutValues tells the user of the values that a statement has rounded, or may have misread.
+// warnAboutValues reports the values that a statement has rounded, or may have misread.
 func (cl *caller) warnAboutValues(res insert.Result) {
 	cl.warnShortYear(res.ShortYear)
 	for _, text := range res.Rounded {

@@ -96,7 +96,7 @@ func (in *inserter) checkKept(res *insert.Result) error {
 	return nil
 }
 
-// warnOfLosses tells the user of the values and rows that an INSERT does not store as they were given.
+// warnOfLosses warns about the values and rows that an INSERT does not store as they were given.
 func (in *inserter) warnOfLosses(res *insert.Result) {
 	const cure = "With enable_insert_strict the statement would fail instead"
 	in.warnAboutValues(*res)

@@ -78,7 +78,7 @@ func (s *survey) findFaults(self string, n names) map[string]backends.Fault {
 		if cut := n.ofBackends(without(h.Usable, h.Mutual...)); cut != "" && id != self {
 			add(backends.Fault{}, "cannot be reached by ", cut)
 		}
-		// A frontend shows its own findings only as the leader or without one, and then a stale catalog is no fault of a link.
+		// A frontend shows its own findings only as the leader or without one, and then a stale catalog is not a link's fault.
 		if h.Unready != "" && len(found) == before && (id != self || h.Unready != stale) {
 			add(backends.Fault{}, "is not ready: it ", h.Unready)
 		}

@@ -112,7 +112,8 @@ func joinRuns(runs [][]engine.FPoint) []engine.FPoint {
 	slices.SortFunc(runs, func(a, b []engine.FPoint) int { return cmp.Compare(a[0].T, b[0].T) })
 	all := slices.Concat(runs...)
 	for start := 0; len(runs) > 0; {
-		n, end, latest := 0, start, runs[0][0].T
+		n, end := 0, start
+		latest := runs[0][0].T
 		for ; n < len(runs) && runs[n][0].T <= latest; n++ {
 			end += len(runs[n])
 			latest = max(latest, runs[n][len(runs[n])-1].T)

@@ -123,7 +123,8 @@ func showBackends(ctx context.Context, s *request, _ *ddl.Show) (*Result, error)
 				avail, total = byteText(told.AvailBytes), byteText(told.TotalBytes)
 				percent = fmt.Sprintf("%.2f %%", 100*float64(told.TotalBytes-told.AvailBytes)/float64(told.TotalBytes))
 			}
-			has, trash, status := stored[b.ID], "", `{"isActive":`+strconv.FormatBool(alive)
+			has, trash := stored[b.ID], ""
+			status := `{"isActive":` + strconv.FormatBool(alive)
 			if !has.live.unreported {
 				used = byteText(has.live.bytes)
 			}

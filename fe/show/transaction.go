@@ -63,7 +63,8 @@ func (s *request) transactionRows(dbID int64, st *ddl.Show, id, label string) (r
 	_, byLabel := st.Where.Equal("label")
 	byStatus := !slices.ContainsFunc(st.Where.Columns(nil), func(c string) bool { return !strings.EqualFold(c, "status") })
 	onlyOpen := byStatus && !st.Where.Match(transactionColumn(&txn.Txn{State: txn.Visible}))
-	mine, allowed, omitted := s.user.Rights(), map[int64]bool{}, 0
+	mine, allowed := s.user.Rights(), map[int64]bool{}
+	omitted := 0
 	for record := range s.candidates(dbID, id, label, onlyOpen) {
 		if byStatus && !st.Where.Match(transactionColumn(record)) {
 			continue // a record may have a thousand members, and they have one status

@@ -110,7 +110,7 @@ func (p *planner) balance(tables []*meta.Table) (done bool) {
 	return true
 }
 
-// gather makes the pieces. A guide has the sizes of its followers, which are no pieces.
+// gather makes the pieces. A guide has the sizes of its followers, which are not pieces themselves.
 func (b *balancer) gather(tables []*meta.Table) {
 	followed := map[*meta.Tablet][]*survey{} // by the guide's first tablet
 	for _, t := range tables {

@@ -189,7 +189,8 @@ func TestBalancingComesToRest(t *testing.T) {
 			for _, id := range slices.Sorted(maps.Keys(exact)) {
 				s.sizes[id] = exact[id] + exact[id]*rng.Int64N(2)/50
 			}
-			if s.rest(); round == 3 { // a gap that was just tolerable may need a move
+			s.rest()
+			if round == 3 { // a gap that was just tolerable may need a move
 				before = s.st.CatalogIndex()
 			}
 		}

@@ -54,7 +54,8 @@ func (p *planner) recall() {
 	if p.in.Memory == nil {
 		p.in.Memory = &Memory{}
 	}
-	m, backends, period := p.in.Memory, p.s.Backends(), p.in.NowMs/surveyMs
+	m := p.in.Memory
+	backends, period := p.s.Backends(), p.in.NowMs/surveyMs
 	if m.surveys == nil || m.period != period || !slices.Equal(m.backends, backends) {
 		m.surveys, m.backends = map[int64]*survey{}, backends
 		m.period = period
