@@ -87,7 +87,8 @@ func targets(name, text string) (all []string) {
 // faults lists the links that lead nowhere, and the pages in docs that no other page links to.
 func faults(t *testing.T, root fs.FS) (found []string) {
 	t.Helper()
-	files, linked := texts(t, root), map[string]bool{}
+	files := texts(t, root)
+	linked := map[string]bool{"docs/README.md": true} // shown with its folder
 	for name, text := range files {
 		for _, target := range targets(name, text) {
 			to, anchor, _ := strings.Cut(target, "#")

@@ -107,3 +107,28 @@ func TestGlossary(t *testing.T) {
 		t.Errorf("docs/glossary.md has %d terms; keep it to %d", len(terms), maxTerms)
 	}
 }
+
+// The pages on formats are exempt, since they put the names of fields in italics.
+func TestItalicTermsAreInTheGlossary(t *testing.T) {
+	known := map[string]bool{}
+	for _, row := range regexp.MustCompile(`(?m)^\| (.*?) \|`).FindAllStringSubmatch(read(t, "glossary.md"), -1) {
+		for term := range strings.SplitSeq(strings.ToLower(row[1]), ", ") {
+			known[term] = true
+			known[term+"s"] = true
+			known[strings.TrimSuffix(term, "y")+"ies"] = true
+		}
+	}
+	// A label such as *Why:* is no term.
+	italic := regexp.MustCompile(`(?:^|[^*\w])\*([^*\s][^*\n]*[^*\s:])\*[^*]`)
+	for name, page := range texts(t, os.DirFS("internals")) {
+		if strings.HasPrefix(name, "format/") {
+			continue
+		}
+		prose := code.ReplaceAllString(fenced.ReplaceAllString(page, ""), "")
+		for _, m := range italic.FindAllStringSubmatch(prose, -1) {
+			if !known[strings.ToLower(m[1])] {
+				t.Errorf("docs/internals/%s has *%s*, which the glossary lacks: use its term, or write **%[2]s** if you define it there", name, m[1])
+			}
+		}
+	}
+}

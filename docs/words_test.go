@@ -15,7 +15,7 @@ var unusualWords = map[string]string{
 	`cure[sd]?`:              "fix",
 	`texts`:                  "strings",
 	`blanks`:                 "spaces",
-	`is no database for`:     "is not a database for",
+	`no database for`:        "not a database for",
 	`bound on the age`:       "retention by age",
 	`(on|by) every ways? in`: "all writes",
 }

@@ -17,10 +17,7 @@ const sample = "1,Bob,90\n2,Alice,99\n"
 var paths = []path{
 	{route.Doc{
 		Pattern: "PUT /api/{db}/{table}/_stream_load",
-		Does: "Stream Load: stores the rows of the body. [Headers](#headers-of-a-stream-load) describe the body. The HTTP status is 200 even if the load fails, so check `Status` in the reply:\n\n" +
-			"- `Success`: the rows are stored.\n- `Publish Timeout`: the rows are stored, and will be visible in a moment.\n- `Label Already Exists`: an earlier load has this label, and this request stored nothing.\n" +
-			"- `Fail`: nothing was stored, and `Message` has the reason.\n- `Unknown`: the rows may be stored, so look up the label before you retry.\n\n" +
-			"`ErrorURL` links to the rows that were filtered out.",
+		Does:    "Stream Load: stores the rows of the body. [Headers](#headers-of-a-stream-load) describe the body. The HTTP status is 200 even if the load fails, so check [`Status`](stream-load.md) in the reply.",
 		Example: "/api/db/dt/_stream_load\ncolumn_separator: ,\nlabel: monday-1", Body: sample,
 		Answer: `{
     "TxnId": 18,

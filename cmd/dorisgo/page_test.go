@@ -75,14 +75,21 @@ func leaves(c *cobra.Command) (all []*cobra.Command) {
 
 func commandPage(t *testing.T) string {
 	var b strings.Builder
-	b.WriteString("\n| `dorisgo` | does |\n|---|---|\n")
-	for _, c := range leaves(root()) {
-		if c.Short == "" || c.Example == "" {
-			t.Errorf("%s: its help needs a line about it and an example", c.CommandPath())
+	b.WriteString("\n| `dorisgo` | does | subcommands |\n|---|---|---|\n")
+	for _, top := range root().Commands() {
+		if top.Hidden {
+			continue
 		}
-		_, args, _ := strings.Cut(c.Use, " ")
-		use := strings.TrimSpace(strings.TrimPrefix(c.CommandPath(), "dorisgo ") + " " + args)
-		fmt.Fprintf(&b, "| `%s` | %s |\n", strings.ReplaceAll(use, "|", `\|`), c.Short)
+		var names []string
+		for _, c := range leaves(top) {
+			if c.Short == "" || c.Example == "" {
+				t.Errorf("%s: its help needs a line about it and an example", c.CommandPath())
+			}
+			if c != top {
+				names = append(names, "`"+c.Name()+"`")
+			}
+		}
+		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", top.Name(), top.Short, strings.Join(names, ", "))
 	}
 	return b.String()
 }

@@ -1,7 +1,7 @@
 """Sends the same random lines to InfluxDB and to dorisgo. SEED repeats a run.
 
 Each point that InfluxDB stores must be a row with the same values, or a bad row for a reason
-that the manual lists. Different names must have different tables and columns.
+in CAUSES. Different names must have different tables and columns.
 """
 
 import collections
@@ -24,6 +24,8 @@ import urllib.parse
 INFLUXD, HTTP_PORT, MYSQL_PORT, DATABASE = sys.argv[1:]
 SEED = int(os.environ.get("SEED", time.time()))
 DAY = 86400 * 10**9
+CAUSES = ["field type conflict", "not valid UTF-8", "two values", "no value for this key column", "no partition"]
+CAUSES += ["outside the years", "cannot add column", "a request may write to at most", "65535 bytes"]
 NAMES = ["a.b", "a_b", "a b", "A_b", "a,b", "a=b", "%", "€", "°", "_", "5x", "time", "Time"]
 NAMES += ["time__field", "i", "İ", "a`b", "it's", "a\\b", 'a"b', "__DORIS_DELETE_SIGN__", "\x01"]
 NAMES += ["x" * 70, "x" * 71, "é" * 150, "é" * 151, "t$rejected", "a\tb", "b "]
@@ -179,13 +181,11 @@ def main():
                 post(to, "/write?db=" + DATABASE, body)
         theirs = list(their_points(port))
     rows, reasons = our_points()
-    manual = pathlib.Path("docs/direct-writes.md").read_text().split("| the reason contains |")[1]
-    causes = re.findall(r"^\| `([^`]+)`", manual.split("\n\n")[0], re.MULTILINE)
     outcomes = collections.Counter()
     for number, nanos, values in theirs:
         line = points[number][0]
         if number not in rows:
-            listed = [cause for cause in causes if cause in reasons.get(number, "")]
+            listed = [cause for cause in CAUSES if cause in reasons.get(number, "")]
             assert listed, (line, reasons.get(number))
             outcomes[listed[0]] += 1
             continue

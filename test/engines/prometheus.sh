@@ -130,7 +130,7 @@ loki_push() {
   sender "$1"
   build_collector 2>"$dir/build.log" || { cat "$dir/build.log" && return 1; }
   listener=$(free_ports 1)
-  manual direct-writes.md loki: |
+  manual connectors.md loki: |
     sed -E "s|http://db1:8030|$url|; s|otlp/\w+|otlp/$1|; s/(0.0.0.0)?:3100/127.0.0.1:$listener/; s/user:password/sender:secret/" >"$dir/collector.yaml"
   echo '  telemetry: {metrics: {level: none}}' >>"$dir/collector.yaml" # its fixed port may be taken
   background collector "$dir/collector" --config "$dir/collector.yaml"
