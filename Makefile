@@ -220,6 +220,11 @@ promql: compiler
 engines: build
 	./test/engines/run $(ONLY)
 
+.PHONY: docs
+## docs: the manual as a site in bin/site, with search and diagrams; needs Python and npm.
+docs:
+	./tools/docs/build
+
 .PHONY: pages
 ## pages: what docs/compose.md and docs/three-machines.md have a reader type; needs root and Docker.
 PAGES = docs/compose.md docs/three-machines.md
