@@ -9,15 +9,18 @@ import (
 
 // unusualWords have a term that the field uses instead.
 var unusualWords = map[string]string{
-	`sick`:                   "unhealthy",
-	`go(es|ing)? round`:      "route around",
-	`mend(s|ed|ing)?`:        "fix",
-	`cure[sd]?`:              "fix",
-	`texts`:                  "strings",
-	`blanks`:                 "spaces",
-	`no database for`:        "not a database for",
-	`bound on the age`:       "retention by age",
-	`(on|by) every ways? in`: "all writes",
+	`sick`:                      "unhealthy",
+	`go(es|ing)? round`:         "route around",
+	`mend(s|ed|ing)?`:           "fix",
+	`cure[sd]?`:                 "fix",
+	`texts`:                     "strings",
+	`(an empty|a longer) text`:  "string",
+	`give up a (lost )?backend`: "remove it for good",
+	`bound in bytes`:            "size limit",
+	`blanks`:                    "spaces",
+	`no database for`:           "not a database for",
+	`bound on the age`:          "retention by age",
+	`(on|by) every ways? in`:    "all writes",
 }
 
 // notProse is what keeps its spelling: the targets of links, old anchors and indented commands.
