@@ -104,10 +104,12 @@ func (p *tablePart) open(mode meta.CommitMode) (*partSource, error) {
 // runLoad makes one attempt to store the part's rows.
 func (p *tablePart) runLoad(ctx context.Context, mode meta.CommitMode) error {
 	d, err := p.open(mode)
-	if err == nil {
-		d.kept = p.s.mappings.Get().(*ingest.KeptMapping)
-		defer p.s.mappings.Put(d.kept)
-		err = d.load.Run(ctx, d)
+	switch {
+	case err != nil:
+	case ctx.Err() == nil && p.mayShare(mode):
+		err = p.s.sharer.run(ctx, d, mode)
+	default:
+		err = d.runAlone(ctx)
 	}
 	p.badKept = p.badKept || d.load.KeptBadRows()
 	if err == nil {
@@ -116,6 +118,17 @@ func (p *tablePart) runLoad(ctx context.Context, mode meta.CommitMode) error {
 		d.collisions.Undo()
 	}
 	return d.load.Finish(err).Err
+}
+
+func (d *partSource) runAlone(ctx context.Context) error {
+	defer d.borrowMapping()()
+	return d.load.Run(ctx, d)
+}
+
+// borrowMapping gives Map a mapping to reuse, until giveBack is called.
+func (d *partSource) borrowMapping() (giveBack func()) {
+	d.kept = d.s.mappings.Get().(*ingest.KeptMapping)
+	return func() { d.s.mappings.Put(d.kept) }
 }
 
 // isPermanent reports whether a load has stored nothing, and would fail in the same way each time.

@@ -3,8 +3,9 @@
 //
 // Service.Write (write.go) receives and decodes the whole body (upload.go, body.go), and has the leader add missing
 // tables, columns and partitions (part.go, partitions.go). Each table's part then becomes one load (load.go, rows.go,
-// fields.go). A load that creates or updates documents by their ids, or whose rows do not fit the table's key, runs
-// under a table lease (change.go). A remote write first stores the labels of its new series (series.go, known_series.go).
+// fields.go), which small parts of several requests share (share.go). A load that creates or updates documents by their
+// ids, or whose rows do not fit the table's key, runs under a table lease (change.go).
+// A remote write first stores the labels of its new series (series.go, known_series.go).
 // If rows cannot be stored until an operator acts, their sender may be told to retry (blocked.go).
 package directwrite
 
@@ -28,6 +29,7 @@ type Service struct {
 	// recent has the latest keys of rows, and points has the keys of record.Series, which would crowd out the others.
 	recent, points record.RecentKeys
 	leases         write.Leases
+	sharer         sharer
 	// overwrites and reloads have the tables for which the log has a warning of that kind.
 	overwrites, reloads hourlyTables
 	warnings            overwriteWarnings
@@ -38,6 +40,7 @@ type Service struct {
 func NewService(p *ingest.Pipeline, w *write.Writer, memory int64) *Service {
 	return &Service{pipeline: p, writer: w, mappings: sync.Pool{New: func() any { return &ingest.KeptMapping{} }}, leases: write.Leases{Writer: w},
 		warnings: overwriteWarnings{byTable: map[int64]overwriteWarning{}},
+		sharer:   sharer{queues: map[queueKey]*queue{}},
 		series:   knownSeries{scopes: map[seriesScope]*idSet{}, limit: int(cmp.Or(memory, math.MaxInt64) / 16 / knownSeriesBytes)}}
 }
 

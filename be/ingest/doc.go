@@ -10,6 +10,8 @@
 //  4. The blocks go to a group all at once, or as a stream to a transaction of their own (load.go).
 //  5. Finish counts and records the Result (metrics.go, history.go). The caller words the answer.
 //
+// Small loads of one table may pass steps 2 to 4 together (shared.go).
+//
 // Invariants:
 //   - No transaction begins, no group is joined and no row is read before the user is authorized.
 //   - The bad rows that a table keeps are stored before the good rows commit.

@@ -39,6 +39,8 @@ type Load struct {
 	reader  reader
 	bad     badRows
 	group   write.GroupLoad
+	// sharers counts the members of a shared load after the first.
+	sharers int
 }
 
 // KeptMapping keeps a mapping for later loads that have the same options. Its zero value is empty.
@@ -223,7 +225,7 @@ func (l *Load) writeGrouped(ctx context.Context, async bool, whySync groupcommit
 		o.publishTimedOut()
 	}
 	if res.Switched != "" {
-		l.p.m.switched.WithLabelValues(string(res.Switched)).Inc()
+		l.p.m.switched.WithLabelValues(string(res.Switched)).Add(float64(1 + l.sharers))
 	}
 	return nil
 }

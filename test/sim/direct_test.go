@@ -33,11 +33,7 @@ func (c *cluster) createMeasurement(name, keyKind string) {
 
 // sendLines reports whether a node has acknowledged some lines.
 func (cl *client) sendLines(to *node, lines string) bool {
-	port := uint16(beHTTPPort)
-	if to.metaDir != nil {
-		port = feHTTPPort
-	}
-	status := cl.influx(to.addr(port), "d", "root", lines)
+	status := cl.influx(to.httpAddr(), "d", "root", lines)
 	if status != http.StatusNoContent && status != http.StatusServiceUnavailable {
 		cl.c.problem("%s answers valid lines with status %d", to.name, status)
 	}

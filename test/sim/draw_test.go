@@ -81,7 +81,7 @@ func TestEveryFeatureActs(t *testing.T) {
 		{"aggregate key", "sets", "few keys", "automatic partitions", "bound in bytes", "repeated keys", "remote write", "erasure of metrics"},
 		{"unique key", "dynamic partitions", "bound in bytes", "delete sign", "INSERT OVERWRITE", "rewriting schema change", "REPLACE WITH TABLE"},
 		{"automatic partitions", "retention by count", "storage policy", "quota of data", "quota of replicas", "TRUNCATE", "recycle bin"},
-		{"automatic partitions", "bound in bytes", "rare loads", "growing overwrite", "RESTORE", "RECOVER PARTITION"},
+		{"automatic partitions", "bound in bytes", "rare loads", "growing overwrite", "RESTORE", "RECOVER PARTITION", "small direct writes"},
 	}
 	simulate(t, s, func(c *cluster) {
 		const leastDays, mostDays = 3, 20

@@ -43,6 +43,8 @@ type drawnTable struct {
 	archive *change
 	// metrics is nil without remote write.
 	metrics *metricTables
+	// devices is nil without small direct writes.
+	devices *deviceTable
 
 	mu sync.Mutex
 	// keys are all that were ever sent, in the order of their k.
@@ -288,6 +290,9 @@ func (d *drawnTable) audit(report reporter) {
 	wrong, demanded := d.model.check(rows, today())
 	if d.metrics != nil {
 		wrong = append(wrong, d.auditMetrics()...)
+	}
+	if d.devices != nil {
+		wrong = append(wrong, d.auditDevices()...)
 	}
 	for _, w := range wrong[:min(len(wrong), reported)] {
 		report("%s: %s", d.name, w)

@@ -140,6 +140,7 @@ var features = []*feature{
 	{name: "remote write", percent: 35, every: 500 * time.Millisecond, define: defineMetrics, act: sendSamples},
 	{name: "erasure of metrics", percent: 70, needs: []string{"remote write"}, every: 12 * time.Second, act: eraseMetrics},
 	{name: "REPLACE WITH TABLE", percent: 30, every: 2 * time.Second, act: swapTables},
+	{name: "small direct writes", percent: 40, every: time.Second, define: defineDevices, act: sendBurst},
 }
 
 func expiryTrace(rule string) string {

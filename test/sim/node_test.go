@@ -96,6 +96,13 @@ func (l *incarnation) over() bool { return l.ctx.Err() != nil }
 
 func (n *node) addr(port uint16) string { return netip.AddrPortFrom(n.ip, port).String() }
 
+func (n *node) httpAddr() string {
+	if n.metaDir != nil {
+		return n.addr(feHTTPPort)
+	}
+	return n.addr(beHTTPPort)
+}
+
 // root is a backend's. The path exists on the real disk too: error logs and spools lie beside it.
 func (n *node) root() string { return filepath.Join(n.c.dir, n.name) }
 

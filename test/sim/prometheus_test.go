@@ -90,12 +90,9 @@ func sendSamples(ctx context.Context, a actor) {
 	acked := false
 	for !acked && w.tries < 5 && retry.Sleep(ctx, time.Duration(w.tries)*100*time.Millisecond) {
 		w.tries++
-		to, port := oneOf(a.rng, a.table.c.nodes()...), uint16(beHTTPPort)
-		if to.metaDir != nil {
-			port = feHTTPPort
-		}
+		to := oneOf(a.rng, a.table.c.nodes()...)
 		how := oneOf(a.rng, a.table.modes...)
-		status, text := a.client.postSamples(to.addr(port), a.table.name, how, message)
+		status, text := a.client.postSamples(to.httpAddr(), a.table.name, how, message)
 		acked = status == http.StatusNoContent
 		a.table.c.note(a.table.name, "request %d, %s, acknowledged %t: %s through %s, %v: %d %s", w.samples.id, a.feature, acked, how, to.name, w.samples.writes, status, text)
 		if status/100 == 4 {
@@ -110,11 +107,16 @@ func sendSamples(ctx context.Context, a actor) {
 	m.writes = append(m.writes, w)
 }
 
-// postSamples returns status 0 if the request gets no response.
 func (cl *client) postSamples(addr, db string, how mode, message []byte) (status int, text string) {
-	ctx, cancel := context.WithTimeout(cl.c.users.ctx, cl.maxWait)
+	return cl.post(cl.maxWait, addr+"/prometheus/"+db+"/api/v1/write", how, "", snappy.Encode(nil, message))
+}
+
+// post sends a direct write to an address with a path. It returns status 0 if the request gets no response.
+func (cl *client) post(wait time.Duration, to string, how mode, contentType string, sent []byte) (status int, text string) {
+	ctx, cancel := context.WithTimeout(cl.c.users.ctx, wait)
 	defer cancel()
-	r, _ := http.NewRequestWithContext(ctx, http.MethodPost, "http://root@"+addr+"/prometheus/"+db+"/api/v1/write", bytes.NewReader(snappy.Encode(nil, message)))
+	r, _ := http.NewRequestWithContext(ctx, http.MethodPost, "http://root@"+to, bytes.NewReader(sent))
+	r.Header.Set("Content-Type", contentType)
 	r.Header.Set("group_commit", string(how))
 	answer, err := cl.http.Do(r)
 	if err != nil {

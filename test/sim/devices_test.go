@@ -1,0 +1,175 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/klauspost/compress/snappy"
+	"github.com/prometheus/prometheus/prompb"
+
+	"dorisgo/block"
+)
+
+// deviceTable takes bursts of small direct writes, which share loads and are forwarded. It is in the database d, where
+// nothing erases its rows. No request is sent twice.
+type deviceTable struct {
+	name string
+
+	mu       sync.Mutex
+	requests []*deviceRequest
+}
+
+// deviceRequest has good rows whose n is its id, and whose line counts from 0. A bad row has the line badLine.
+type deviceRequest struct {
+	id, rows int64
+	acked    bool
+}
+
+const badLine = -1
+
+// badFields fail a line in the decoder, before its load, and in the conversion, which breaks up a shared load.
+var badFields = []string{`small="open`, "small=1.5", "small=1000i"}
+
+func defineDevices(d *drawnTable, rng *rand.Rand) {
+	d.devices = &deviceTable{name: d.name + "_devices"}
+	d.chores = append(d.chores, fmt.Sprintf("CREATE TABLE IF NOT EXISTS d.%s (time DATETIME(6) NOT NULL, n BIGINT, line BIGINT, small TINYINT) %s KEY(time, n, line) %s DISTRIBUTED BY HASH(n) %s)",
+		d.devices.name, oneOf(rng, "DUPLICATE", "DUPLICATE", "UNIQUE"), oneOf(rng, "", "AUTO PARTITION BY RANGE (date_trunc(time, 'day')) ()"), d.c.tableProperties()))
+}
+
+// sendBurst sends some requests at about the same time, most of them to one node and in one mode.
+func sendBurst(_ context.Context, a actor) {
+	t, nodes := a.table.devices, a.table.c.nodes()
+	usualNode, usualMode := oneOf(a.rng, nodes...), oneOf(a.rng, a.table.modes...)
+	var burst sync.WaitGroup
+	for range 2 + a.rng.IntN(8) {
+		to, how := usualNode, usualMode
+		if a.rng.IntN(5) == 0 {
+			to, how = oneOf(a.rng, nodes...), oneOf(a.rng, a.table.modes...)
+		}
+		r, lines := t.newRequest(a.rng)
+		patience := oneOf(a.rng, upTo(a.rng, 20*time.Millisecond), a.client.maxWait, a.client.maxWait, a.client.maxWait, a.client.maxWait)
+		burst.Go(func() {
+			status, text := a.client.post(patience, to.httpAddr()+"/write?db=d", how, "", []byte(strings.Join(lines, "\n")))
+			want, wantText := http.StatusNoContent, ""
+			if len(lines) > int(r.rows) {
+				want, wantText = http.StatusBadRequest, fmt.Sprintf("partial write: 1 of %d points rejected", len(lines))
+			}
+			acked := status == want && strings.Contains(text, wantText)
+			a.table.c.note(a.table.name, "request %d, %s, acknowledged %t: %s through %s: %d %s", r.id, a.feature, acked, how, to.name, status, text)
+			if !acked && status != 0 && status != http.StatusServiceUnavailable {
+				a.table.c.problem("%s: the request %q gets %d %s", t.name, lines, status, text)
+			}
+			t.mu.Lock()
+			defer t.mu.Unlock()
+			r.acked = acked
+		})
+	}
+	burst.Wait()
+}
+
+func (t *deviceTable) newRequest(rng *rand.Rand) (r *deviceRequest, lines []string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	r = &deviceRequest{id: int64(len(t.requests)), rows: 1 + rng.Int64N(3)}
+	t.requests = append(t.requests, r)
+	at := time.Now()
+	if rng.IntN(20) == 0 {
+		at = at.AddDate(0, 0, -rng.IntN(oldestRow))
+	}
+	for line := range r.rows {
+		lines = append(lines, fmt.Sprintf("%s n=%di,line=%di %d", t.name, r.id, line, at.Truncate(time.Microsecond).UnixNano()))
+	}
+	if rng.IntN(6) == 0 {
+		lines = slices.Insert(lines, rng.IntN(len(lines)+1), fmt.Sprintf("%s n=%di,line=%di,%s", t.name, r.id, badLine, oneOf(rng, badFields...)))
+	}
+	return r, lines
+}
+
+// auditDevices demands each good row of an acknowledged request once, and those of another request once or not at all.
+// The clients must have stopped.
+func (d *drawnTable) auditDevices() (wrong []string) {
+	type row struct{ id, line int64 }
+	t := d.devices
+	rows, err := readTable(&drawnTable{c: d.c, name: "d"}, t.name, func(b *block.Block, i int) row { return row{b.Col(1).Int64(i), b.Col(2).Int64(i)} }, func([]row) {})
+	if err != nil {
+		return []string{err.Error()}
+	}
+	stored := counted(rows)
+	for _, r := range t.requests {
+		want := min(stored[row{r.id, 0}], 1)
+		if r.acked {
+			want = 1
+			d.demanded += int(r.rows)
+		}
+		for line := range r.rows {
+			if n := stored[row{r.id, line}]; n != want {
+				wrong = append(wrong, fmt.Sprintf("line %d of the direct write %d, acknowledged %t, has %d rows", line, r.id, r.acked, n))
+			}
+			delete(stored, row{r.id, line})
+		}
+	}
+	for r := range stored {
+		wrong = append(wrong, fmt.Sprintf("the direct write %d has no good line %d", r.id, r.line))
+	}
+	return wrong
+}
+
+// groupLoads counts the loads that have joined a group on any backend.
+func (c *cluster) groupLoads() (n int64) {
+	for _, b := range c.be {
+		n += b.backend().Groups.Counters().Loads.Load()
+	}
+	return n
+}
+
+func TestEachProtocolSharesLoads(t *testing.T) {
+	const requests = 24
+	protocols := []struct {
+		path, contentType, table string
+		body                     func(i int) []byte
+	}{
+		{"/write?db=d", "", "m", func(i int) []byte { return fmt.Appendf(nil, "m n=%di", i) }},
+		{"/elasticsearch/d/logs/_bulk", "", "logs", func(i int) []byte { return fmt.Appendf(nil, "{\"index\":{}}\n{\"message\":\"%d\"}\n", i) }},
+		{"/otlp/d/v1/logs", "application/json", "otel_logs", func(i int) []byte {
+			return fmt.Appendf(nil, `{"resourceLogs":[{"scopeLogs":[{"logRecords":[{"body":{"stringValue":"%d"}}]}]}]}`, i)
+		}},
+		{"/prometheus/d/api/v1/write", "", "samples", func(i int) []byte {
+			message, _ := (&prompb.WriteRequest{Timeseries: []prompb.TimeSeries{{
+				Labels: []prompb.Label{{Name: "__name__", Value: "up"}}, Samples: []prompb.Sample{{Timestamp: time.Now().UnixMilli() + int64(i)}},
+			}}}).Marshal()
+			return snappy.Encode(nil, message)
+		}},
+	}
+	simulate(t, automatic, func(c *cluster) {
+		cl := c.client()
+		for _, p := range protocols {
+			send := func(i int) {
+				if status, text := cl.post(cl.maxWait, c.be[0].httpAddr()+p.path, async, p.contentType, p.body(i)); status/100 != 2 {
+					c.problem("%s answers %d %s", p.path, status, text)
+				}
+			}
+			send(0) // creates the tables
+			send(1) // from now on, the series is known
+			slow := c.whenever(event{kind: walSync}, func(o *op) { o.delay = 5 * time.Millisecond })
+			before := c.groupLoads()
+			var senders sync.WaitGroup
+			for i := range requests {
+				senders.Go(func() { send(2 + i) })
+			}
+			senders.Wait()
+			slow.disarm()
+			loads := c.groupLoads() - before
+			time.Sleep(5 * time.Second)
+			if rows := c.commitsOf(p.table).rows; loads > requests/3 || rows != 2+requests {
+				c.problem("%s: %d requests took %d loads, and the table has %d rows", p.path, requests, loads, rows)
+			}
+		}
+	})
+}
