@@ -47,10 +47,10 @@ var tables = []table{
 		{headline: "load-10kb", title: "10 kB", without: []*server{sync, questDBSync, questDBPlain}},
 		{headline: "load-1mb", title: "1 MB"},
 	}},
-	{"direct", "lines/s", []*server{async, questDBPlain, influxDB}, []column{
+	{"direct", "lines/s", []*server{async, questDBSync, questDBPlain, influxDB}, []column{
 		// QuestDB opens up to 100 files for each connection, which for 500 may be more than a process can have.
-		{headline: "lines-1", title: "1 line, 500 connections", without: []*server{questDBPlain}},
-		{headline: "lines-1-fewer", title: "1 line, 100 connections", without: []*server{influxDB}},
+		{headline: "lines-1", title: "1 line, 500 connections", without: []*server{questDBSync, questDBPlain}},
+		{headline: "lines-1-fewer", title: "1 line, 100 connections"},
 		{headline: "lines-10000", title: "10,000 lines, 4 connections"},
 	}},
 }
