@@ -74,4 +74,6 @@
 //     TestTheLongerCopyWins.
 //  20. Async writers are slowed to the rate of their table's commits (throttle.go), and those of
 //     other tables are not: TestVisibilityIsBounded, TestLightTablesDoNotWaitForMemory.
+//  21. A reader is told that a group is empty (flush.go) only if this process opened it, and it has
+//     taken no load: TestFlush, TestFlushAfterARestart.
 package groupcommit

@@ -129,6 +129,9 @@ func (s *Server) Register(srv *peer.Server) {
 	peer.HandleCalls(srv, peer.LookupService, func(ctx context.Context, r *bepb.LookupRequest) (proto.Message, error) {
 		return s.Exec.Lookup(ctx, r)
 	})
+	peer.HandleCalls(srv, peer.FlushService, func(ctx context.Context, r *bepb.FlushRequest) (proto.Message, error) {
+		return &bepb.FlushReply{Empty: s.GroupCommit.Flush(ctx, r.TableId, r.Through)}, nil
+	})
 	peer.HandleCalls(srv, peer.PublishService, func(ctx context.Context, r *bepb.PublishRequest) (proto.Message, error) {
 		return s.Publish(ctx, r)
 	})

@@ -248,6 +248,15 @@ func (b *Backends) Seal(ctx context.Context, be *meta.Backend, r *bepb.SealReque
 	return err
 }
 
+// Flush has a BE commit groups for a reader, and returns the labels of those that are empty.
+func (b *Backends) Flush(ctx context.Context, be *meta.Backend, r *bepb.FlushRequest) (empty []string, _ error) {
+	reply := &bepb.FlushReply{}
+	if err := b.pool.Calls(node(be), peer.FlushService).Call(ctx, r, reply); err != nil {
+		return nil, err
+	}
+	return reply.Empty, nil
+}
+
 // Partitions implements txnmgr.Held.
 func (b *Backends) Partitions(ctx context.Context, be *meta.Backend, r *bepb.PartitionsRequest) (*bepb.PartitionsReply, error) {
 	return call(ctx, b, be, bepb.BackendClient.Partitions, r)

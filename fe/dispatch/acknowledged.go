@@ -18,16 +18,7 @@ import (
 // it last caught up. It holds up no writer, and sends nothing if all are visible. It waits for at most limit, not
 // counting the time for which a table lease keeps the rows out.
 func (d *Dispatcher) AwaitAcknowledged(ctx context.Context, limit time.Duration, tables ...*meta.Table) error {
-	uses := make([]txn.Use, len(tables))
-	for i, t := range tables {
-		uses[i] = txn.Use{TableID: t.ID, Read: true}
-	}
-	var u unseen
-	d.Catalog.View(func(st *meta.State) {
-		// A commit whose publish is late has been acknowledged too.
-		u.txns = append(st.LeaseAwaits(&meta.BeginTxn{Uses: uses, Barrier: st.NextTxnID()}), committedInto(st, uses)...)
-		u.refresh(st)
-	})
+	u := d.unseenIn(tables)
 	limit = max(limit, time.Second)
 	budget := waitBudget{left: limit}
 	// A group that is still opening misses a request to seal it, so that is repeated.
@@ -54,6 +45,19 @@ type unseen struct {
 	// leased says that one waits for a table lease, stranded that one is only on dead backends.
 	leased   bool
 	stranded error
+}
+
+func (d *Dispatcher) unseenIn(tables []*meta.Table) (u unseen) {
+	uses := make([]txn.Use, len(tables))
+	for i, t := range tables {
+		uses[i] = txn.Use{TableID: t.ID, Read: true}
+	}
+	d.Catalog.View(func(st *meta.State) {
+		// A commit whose publish is late has been acknowledged too.
+		u.txns = append(st.LeaseAwaits(&meta.BeginTxn{Uses: uses, Barrier: st.NextTxnID()}), committedInto(st, uses)...)
+		u.refresh(st)
+	})
+	return u
 }
 
 // refresh drops those that are visible or never will be, and reports whether the wait is over.

@@ -26,6 +26,7 @@ type Backends interface {
 	ScanLocally(ctx context.Context, be *meta.Backend, r *bepb.QueryRequest, take func(*block.Block) error) (local bool, err error)
 	Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupRequest) (*bepb.LookupReply, error)
 	Seal(ctx context.Context, be *meta.Backend, r *bepb.SealRequest) error
+	Flush(ctx context.Context, be *meta.Backend, r *bepb.FlushRequest) (empty []string, err error)
 }
 
 // Dispatcher is safe for concurrent use, once its exported fields are set.

@@ -26,6 +26,8 @@ type readWorld struct {
 	backends []int64
 	// seal answers a request to seal.
 	seal func(ctx context.Context, be int64, r *bepb.SealRequest) error
+	// flush answers a reader of all writes.
+	flush func(ctx context.Context, r *bepb.FlushRequest) ([]string, error)
 	// applied is closed and replaced by each command; world.mu guards it.
 	applied chan struct{}
 }

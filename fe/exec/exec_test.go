@@ -108,6 +108,10 @@ func (w *world) Query(_ context.Context, be *meta.Backend, r *bepb.QueryRequest)
 }
 func (w *world) Seal(context.Context, *meta.Backend, *bepb.SealRequest) error { return nil }
 
+func (w *world) Flush(context.Context, *meta.Backend, *bepb.FlushRequest) ([]string, error) {
+	return nil, nil
+}
+
 func (w *world) Running() []tabletsched.Clone        { return w.repairs }
 func (w *world) RepairFirst([]*meta.Partition, bool) {}
 

@@ -51,7 +51,7 @@ func (rd *reader) explain(ctx context.Context, id [16]byte, sql []byte, q syntax
 	}
 	with := rd.withQueryNow
 	if analyze {
-		with = rd.withQuery
+		with = rd.withQueryForClient
 	}
 	err = with(ctx, id, tr, func(r *dispatch.Query) (err error) {
 		r.Profile, r.Sees = analyze, rd.user.Sees

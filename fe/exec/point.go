@@ -152,10 +152,10 @@ func (pr *pointReader) readPoints(ctx context.Context, q pointQuery, following [
 	if err := pr.user.CatchUp(ctx); err != nil || pr.isBarred(q) {
 		return false, err
 	}
-	if err := pr.reader.awaitWrites(ctx, q.plan.Table); err != nil {
+	if err := pr.awaitWrites(ctx, q.plan.Table); err != nil {
 		return false, err
 	}
-	following = takeUntil(takeUntil(following, pr.isBarred), pr.mayWait)
+	following = takeUntil(following, func(f pointQuery) bool { return pr.isBarred(f) || pr.mayWait(f, q) })
 	q.Read.Spare = &pr.read
 	reads := []*point.Read{&q.Read}
 	for _, f := range following {
@@ -182,7 +182,7 @@ func (pr *pointReader) readOwnPoints(ctx context.Context, q pointQuery, lock boo
 		return false, err
 	}
 	t := q.plan.Table
-	if err := pr.reader.awaitWrites(ctx, t); err != nil {
+	if err := pr.awaitWrites(ctx, t); err != nil {
 		return false, err
 	}
 	if lock {
@@ -204,10 +204,18 @@ func takeUntil(queries []pointQuery, stop func(pointQuery) bool) []pointQuery {
 	return queries
 }
 
-// mayWait reports whether a read by key may have to wait for writes first.
-func (pr *pointReader) mayWait(q pointQuery) bool {
+func (pr *pointReader) awaitWrites(ctx context.Context, t *meta.Table) error {
+	if err := pr.reader.awaitAll(ctx, t); err != nil {
+		return err
+	}
+	return pr.reader.awaitWrites(ctx, t)
+}
+
+// mayWait reports whether a read by key may have to wait for more writes than first has. The client
+// had sent both before that wait began.
+func (pr *pointReader) mayWait(q, first pointQuery) bool {
 	r := pr.vars.Reads()
-	return len(pr.reader.written.Unseen(&r, q.plan.Table)) > 0
+	return r.All && q.plan.Table.ID != first.plan.Table.ID || len(pr.reader.written.Unseen(&r, q.plan.Table)) > 0
 }
 
 // isBarred reports whether the table has changed since q was planned, or may not be read.

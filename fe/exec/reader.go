@@ -32,6 +32,16 @@ func (rd *reader) awaitWrites(ctx context.Context, tables ...*meta.Table) error 
 	return rd.written.Await(ctx, &r, tables...)
 }
 
+// awaitAll waits for the writes of every client, if read_own_writes asks for that. It is for queries whose rows go
+// to the client. Statements that write have awaitAcknowledged, and may hold a table lease that later groups wait for.
+func (rd *reader) awaitAll(ctx context.Context, tables ...*meta.Table) error {
+	r := rd.vars.Reads()
+	if !r.All {
+		return nil
+	}
+	return rd.srv.Dispatch.AwaitAll(ctx, r.Timeout, tables...)
+}
+
 // storedTables returns the tables that a query reads, including those behind its views.
 func storedTables(tr *translate.Translated) []*meta.Table {
 	tables := make([]*meta.Table, 0, 8)
@@ -56,6 +66,14 @@ func (rd *reader) readForWrite(ctx context.Context, id [16]byte, tr *translate.T
 // withQueryForWrite waits for the acknowledged rows of all clients, and then calls withQuery.
 func (rd *reader) withQueryForWrite(ctx context.Context, id [16]byte, tr *translate.Translated, use func(*dispatch.Query) error) error {
 	if err := rd.awaitAcknowledged(ctx, storedTables(tr)...); err != nil {
+		return err
+	}
+	return rd.withQuery(ctx, id, tr, use)
+}
+
+// withQueryForClient calls awaitAll, and then withQuery.
+func (rd *reader) withQueryForClient(ctx context.Context, id [16]byte, tr *translate.Translated, use func(*dispatch.Query) error) error {
+	if err := rd.awaitAll(ctx, storedTables(tr)...); err != nil {
 		return err
 	}
 	return rd.withQuery(ctx, id, tr, use)

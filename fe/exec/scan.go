@@ -33,7 +33,7 @@ func (sel *selector) split(ctx context.Context, id [16]byte, tr *translate.Trans
 	// Doris' connectors name tablets, and have split the table already. Spark's fails on the
 	// empty batch that its driver makes up between two endpoints, if no row follows.
 	apart := tr.Tables[0].Tablets == nil && sel.vars.Bool("enable_parallel_result_sink")
-	err = sel.reader.withQuery(ctx, id, tr, func(r *dispatch.Query) error {
+	err = sel.reader.withQueryForClient(ctx, id, tr, func(r *dispatch.Query) error {
 		plans, given, err := sel.srv.Dispatch.Split(ctx, r, apart)
 		if len(plans) == 0 || err != nil {
 			return err

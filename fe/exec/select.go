@@ -83,7 +83,7 @@ func (sel *selector) runOnce(ctx context.Context, id [16]byte, sql []byte, w *ou
 		if countSchemaTables(tr) == len(tr.Tables) && !tr.NoTable {
 			return sel.reader.querySchema(ctx, tr, out)
 		}
-		return sel.reader.withQuery(ctx, id, tr, func(r *dispatch.Query) error {
+		return sel.reader.withQueryForClient(ctx, id, tr, func(r *dispatch.Query) error {
 			if lock && !tr.NoTable {
 				return sel.readLocking(ctx, r, out)
 			}

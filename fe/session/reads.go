@@ -11,8 +11,8 @@ import (
 
 // Reads says which writes a statement waits for before it reads a table (docs/contract.md).
 type Reads struct {
-	// Own is read_own_writes = on or strict.
-	Own, Strict bool
+	// Own is read_own_writes = on, strict or all. Strict is one of the last two, and All the last.
+	Own, Strict, All bool
 	// After is read_after_txn. It is never changed in place.
 	After []int64
 	// Timeout is read_own_writes_timeout_ms.
@@ -26,20 +26,34 @@ const (
 	readAfterTxn  = "read_after_txn"
 )
 
+// readAll is the value of read_own_writes that waits for the writes of every client.
+const readAll = "all"
+
 // maxReadAfter is how many transactions read_after_txn may name.
 const maxReadAfter = 256
 
 // Reads is what the session's variables say.
 func (s *Session) Reads() Reads { return s.reads }
 
-// checkReadOwnWrites takes strict, and whatever a boolean variable takes.
+func (s *Session) setReadOwnWrites(v Value) {
+	s.reads.Own = v.Str != "off"
+	s.reads.All = v.Str == readAll
+	s.reads.Strict = v.Str == "strict" || s.reads.All
+}
+
+// ReadsAll reports whether a variable's stored value is read_own_writes = all, which 0.7.0 does not know.
+func ReadsAll(name, stored string) bool {
+	return strings.EqualFold(name, readOwnWrites) && stored == readAll
+}
+
+// checkReadOwnWrites takes strict, all, and whatever a boolean variable takes.
 func checkReadOwnWrites(name, text string) (string, error) {
-	if strings.EqualFold(text, "strict") {
-		return "strict", nil
+	if word := strings.ToLower(text); word == "strict" || word == readAll {
+		return word, nil
 	}
 	switch on, err := (&Variable{Name: name}).toBool(String(text)); {
 	case err != nil:
-		return "", doriserr.New(doriserr.WrongVariableValue, "Variable '%s' can't be set to the value of '%.100s': expected on, off or strict", name, text)
+		return "", doriserr.New(doriserr.WrongVariableValue, "Variable '%s' can't be set to the value of '%.100s': expected on, off, strict or all", name, text)
 	case on.Int != 0:
 		return "on", nil
 	}

@@ -15,15 +15,16 @@ func TestReads(t *testing.T) {
 	}
 	const refused = "refused"
 	for _, tc := range []struct{ name, value, want string }{
-		{readOwnWrites, "ON", "{true false [] 20ms}"},
-		{readOwnWrites, "1", "{true false [] 20ms}"},
-		{readOwnWrites, "false", "{false false [] 20ms}"},
-		{"READ_OWN_WRITES", "Strict", "{true true [] 20ms}"},
+		{readOwnWrites, "ON", "{true false false [] 20ms}"},
+		{readOwnWrites, "1", "{true false false [] 20ms}"},
+		{readOwnWrites, "false", "{false false false [] 20ms}"},
+		{"READ_OWN_WRITES", "Strict", "{true true false [] 20ms}"},
+		{readOwnWrites, "ALL", "{true true true [] 20ms}"},
 		{readOwnWrites, "always", refused},
-		{readTimeout, "1500", "{false false [] 1.5s}"},
+		{readTimeout, "1500", "{false false false [] 1.5s}"},
 		{readTimeout, "0", refused},
-		{readAfterTxn, " 57,0, 3,57", "{false false [57 3] 20ms}"},
-		{readAfterTxn, "", "{false false [] 20ms}"},
+		{readAfterTxn, " 57,0, 3,57", "{false false false [57 3] 20ms}"},
+		{readAfterTxn, "", "{false false false [] 20ms}"},
 		{readAfterTxn, "57,", refused},
 		{readAfterTxn, "-1", refused},
 		{readAfterTxn, "1" + strings.Repeat(",1", maxReadAfter), refused},

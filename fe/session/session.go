@@ -108,7 +108,7 @@ var hot = map[int]func(s *Session, v Value){
 	mustID("long_query_time"):         func(s *Session, v Value) { s.longQueryTime = time.Duration(v.Float * float64(time.Second)) },
 	insertTimeoutID:                   func(s *Session, v Value) { s.insertTimeout = seconds(v) },
 
-	mustID(readOwnWrites): func(s *Session, v Value) { s.reads.Own, s.reads.Strict = v.Str != "off", v.Str == "strict" },
+	mustID(readOwnWrites): (*Session).setReadOwnWrites,
 	mustID(readTimeout):   func(s *Session, v Value) { s.reads.Timeout = milliseconds(v) },
 	mustID(readAfterTxn):  func(s *Session, v Value) { s.reads.After, _ = parseTxnIDs(v.Str) },
 }

@@ -28,4 +28,12 @@ var readMutations = []mutation{
 	{"own-writes: and over a commit that fails", "groupcommit/queue.go", `q.leaveLane()`, ``, "groupcommit", "TestEarlySealAfterAFailedGroup"},
 	{"own-writes: nobody waits for a dead backend", "fe/dispatch/visibility.go", `txn.Prepare && be != nil`, `txn.Prepare && false`, "fe/dispatch", "TestWhatAReaderHears"},
 	{"own-writes: strict does not continue", "fe/dispatch/own_writes.go", `!r.Strict && `, ``, "fe/dispatch", "TestWhatAReaderHears"},
+	{"all-writes: only a group without loads is empty", "groupcommit/flush.go", `case q.loads == 0:`, `case q.loads <= 1:`, "test/sim", "TestReadsSeeAllWrites"},
+	{"all-writes: no answer ends no wait", "fe/dispatch/all_writes.go", `return slices.Contains(empty, t.Label)`, `return empty == nil || slices.Contains(empty, t.Label)`, "test/sim", "TestReadsSeeAllWrites"},
+	{"all-writes: a dead origin fails the read", "fe/dispatch/all_writes.go", `return u.stranded
+		}
+		if !errors`, `return nil
+		}
+		if !errors`, "fe/dispatch", "TestAwaitAll"},
+	{"all-writes: empty groups stay open", "groupcommit/flush.go", `empty = append(empty, q.label)`, `q.seal(SealAsked)`, "groupcommit", "TestFlush"},
 }

@@ -265,14 +265,24 @@ func tuple(fields []any) string {
 }
 
 // read reads a key of the table latest, and returns the id of the load that wrote it, or 0.
-func (cl *client) read(key int64) (id int64, err error) {
+func (cl *client) read(key int64) (id int64, err error) { return cl.readKey(key, false) }
+
+// readAll is read with read_own_writes = all.
+func (cl *client) readAll(key int64) (id int64, err error) { return cl.readKey(key, true) }
+
+func (cl *client) readKey(key int64, all bool) (id int64, err error) {
 	at, asked := cl.c.fe[cl.fe].name, cl.c.ledger.now()
-	row, err := cl.query(fmt.Sprint("SELECT load_id FROM d.latest WHERE k = ", key))
+	hint := ""
+	if all {
+		hint = "/*+ SET_VAR(read_own_writes=all) */ "
+		at += readsAllTrace
+	}
+	row, err := cl.query(fmt.Sprintf("SELECT %sload_id FROM d.latest WHERE k = %d", hint, key))
 	if row != nil && err == nil {
 		_, err = fmt.Sscan(row["load_id"], &id)
 	}
 	if err == nil {
-		cl.c.ledger.sawKey(key, id, asked)
+		cl.c.ledger.sawKey(key, id, asked, all)
 	}
 	cl.c.note(cl.name, "key %d through %s is of load %d: %s", key, at, id, describe(err))
 	return id, err

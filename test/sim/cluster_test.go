@@ -64,6 +64,8 @@ type settings struct {
 	features [][]string
 	// onlyDrawn leaves the database d alone, and spends the time on busier drawn tables.
 	onlyDrawn bool
+	// readsAll adds clients with read_own_writes = all to the workload.
+	readsAll bool
 }
 
 // tableNames are those that every cluster has, in the database d.

@@ -18,7 +18,7 @@
 //   - each acknowledged load is there once, a refused one is not, and any other is there whole
 //     or not at all;
 //   - of two writes to a key, the one that was sent after the other's answer has won, and no
-//     read has missed a visible write;
+//     read has missed a visible write or, with read_own_writes = all, an acknowledged one;
 //   - each message of Kafka that a Routine Load should have loaded is there once;
 //   - each drawn table has the rows that its model demands, none that it forbids, and no expired partition;
 //   - each acknowledged sample of a remote write is there, with the row of series by which PromQL finds it;

@@ -34,8 +34,16 @@ type usage struct {
 	demanded     int
 }
 
-// zonesFeature is drawn for a whole cluster.
-const zonesFeature = "zones"
+// These features are drawn for a whole cluster.
+const (
+	zonesFeature    = "zones"
+	readsAllFeature = "read_own_writes = all"
+)
+
+// readsAllTrace marks the reads of that mode in the history.
+const readsAllTrace = ", with all writes,"
+
+var readsAllAnswered = regexp.MustCompile(readsAllTrace + `.*: ok\n`)
 
 func (u *usage) add(c *cluster) {
 	if u.drawn == nil {
@@ -45,6 +53,10 @@ func (u *usage) add(c *cluster) {
 	if c.zones != "" {
 		u.drawn[zonesFeature]++
 		u.acted[zonesFeature] += strings.Count(history, zoneLost)
+	}
+	if c.readsAll {
+		u.drawn[readsAllFeature]++
+		u.acted[readsAllFeature] += len(readsAllAnswered.FindAllStringIndex(history, -1))
 	}
 	for _, d := range c.drawn {
 		u.demanded += d.demanded
@@ -67,7 +79,10 @@ func (u usage) String() string {
 	for _, f := range features {
 		text += fmt.Sprintf(layout, f.name, u.drawn[f.name], u.acted[f.name])
 	}
-	return text + fmt.Sprintf(layout, zonesFeature, u.drawn[zonesFeature], u.acted[zonesFeature])
+	for _, name := range []string{zonesFeature, readsAllFeature} {
+		text += fmt.Sprintf(layout, name, u.drawn[name], u.acted[name])
+	}
+	return text
 }
 
 // Without faults, each feature acts within a few days. A random run cannot demand that.

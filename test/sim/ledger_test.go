@@ -55,6 +55,8 @@ type load struct {
 	// placed on, later writes have to win.
 	sent, placed, shown int64
 	acked, inDoubt      bool
+	// heard is the time of the first acknowledgement.
+	heard int64
 }
 
 func (l *load) table() string {
@@ -117,7 +119,20 @@ func (l *load) String() string {
 func (l *load) beats(other *load) bool { return other.placed != 0 && other.placed < l.sent }
 
 // read is an answer that a client got for a key.
-type read struct{ key, id, asked, answered int64 }
+type read struct {
+	key, id, asked, answered int64
+	// all is read_own_writes = all.
+	all bool
+}
+
+// mustSee reports whether a load had to be visible to the read.
+func (r read) mustSee(l *load) bool {
+	since := l.shown
+	if r.all {
+		since = l.heard
+	}
+	return since != 0 && since < r.asked
+}
 
 // ledger is what clients have sent and heard. It is safe for concurrent use, but for check.
 type ledger struct {
@@ -158,6 +173,7 @@ func (g *ledger) answer(l *load, visible bool, err error) {
 		l.inDoubt = true
 	default:
 		l.acked = true
+		l.heard = cmp.Or(l.heard, now)
 		if visible && l.shown == 0 {
 			l.shown = now
 		}
@@ -168,11 +184,11 @@ func (g *ledger) answer(l *load, visible bool, err error) {
 	}
 }
 
-func (g *ledger) sawKey(key, id, asked int64) {
+func (g *ledger) sawKey(key, id, asked int64, all bool) {
 	now := g.now()
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.reads = append(g.reads, read{key, id, asked, now})
+	g.reads = append(g.reads, read{key, id, asked, now, all})
 }
 
 func (g *ledger) incremented(key int64, err error) {
@@ -230,7 +246,7 @@ func (g *ledger) check(tables map[string][]row) []string {
 		a.report("key %d is of load %d, which was not stored whole", key, id)
 	}
 	for _, r := range g.reads {
-		a.key("in a read", r.key, r.id, r.answered, func(l *load) bool { return l.shown != 0 && l.shown < r.asked })
+		a.key("in a read", r.key, r.id, r.answered, r.mustSee)
 	}
 	for key, want := range g.counters {
 		i := slices.IndexFunc(tables["counters"], func(r row) bool { return r[0] == int64(key) })
@@ -303,8 +319,16 @@ func TestLedger(t *testing.T) {
 		}
 	}
 	reading := func(id int64) func(*ledger) {
-		return func(g *ledger) { upserts(nil)(g); g.sawKey(7, id, g.now()) }
+		return func(g *ledger) { upserts(nil)(g); g.sawKey(7, id, g.now(), false) }
 	}
+	// A read finds no row after an async load.
+	missing := func(all bool, answer error) func(*ledger) {
+		return func(g *ledger) {
+			try(g, &load{keys: []int64{7}}, false, answer)
+			g.sawKey(7, 0, g.now(), all)
+		}
+	}
+	first := []row{{-1, 1}, {7, 1}}
 	whole := []row{{1, 0}, {1, 1}}
 	won := func(id int64) []row { return []row{{-1, 1}, {-2, 2}, {7, id}} }
 	for _, c := range []struct {
@@ -333,6 +357,9 @@ func TestLedger(t *testing.T) {
 		{name: "a key without its load", did: upserts(broken), latest: won(1)[1:], want: "has not stored it"},
 		{name: "a current read", did: reading(2), latest: won(2)},
 		{name: "a stale read", did: reading(1), latest: won(2), want: "in a read"},
+		{name: "a read before the commit", did: missing(false, nil), latest: first},
+		{name: "a read of all writes misses one", did: missing(true, nil), latest: first, want: "in a read"},
+		{name: "or one in doubt", did: missing(true, broken), latest: first},
 		{name: "an increment in doubt", did: func(g *ledger) { g.incremented(0, broken) }, counter: 1},
 		{name: "a lost increment", did: func(g *ledger) { g.incremented(0, nil) }, want: "counter 0"},
 		{name: "a refused increment", did: func(g *ledger) { g.incremented(0, refusal{broken}) }, counter: 1, want: "counter 0"},

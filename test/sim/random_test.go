@@ -135,6 +135,7 @@ func randomSettings(seed uint64) settings {
 		s.feKeys = []string{"dynamic_partition_check_interval_seconds=5"}
 	}
 	s.apart = oneOf(rng, 0, time.Millisecond, 10*time.Millisecond)
+	s.readsAll = rng.IntN(3) > 0 && !s.onlyDrawn
 	return s
 }
 

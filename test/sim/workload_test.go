@@ -101,6 +101,20 @@ func (c *cluster) workload(modes []mode) []step {
 		retry.Sleep(ctx, upTo(rng, 2*time.Second))
 	}
 	steps := []step{add, add, add, upsert, upsert, upsert, read, count, count, long, loop, burst}
+	if c.readsAll {
+		// Its pauses leave groups open for faults to find.
+		readAll := func(ctx context.Context, cl *client, rng *rand.Rand) {
+			if rng.IntN(2) == 0 {
+				upsert(ctx, cl, rng)
+				cl.turn()
+			}
+			for key, left := writes.Load(), 3; key >= 0 && left > 0 && ctx.Err() == nil; key, left = key-1, left-1 {
+				_, _ = cl.readAll(key)
+			}
+			retry.Sleep(ctx, upTo(rng, 4*time.Second))
+		}
+		steps = append(steps, readAll, readAll)
+	}
 	if c.oldLevel == 0 || c.oldLevel >= 3 { // Routine Load needs level 3
 		k := c.feed(4, "")
 		steps = append(steps, func(_ context.Context, _ *client, rng *rand.Rand) { k.produce(rng.Int32N(4), oneOf(rng, 1, 1, 3, 40)) })

@@ -29,6 +29,7 @@ func TestReadOwnWrites(t *testing.T) {
 	t.Parallel()
 	c := startForFaults(t, 3, 3)
 	t.Run("every statement", func(t *testing.T) { everyStatementReadsOwnWrites(t, c) })
+	t.Run("all writes", func(t *testing.T) { everyQueryReadsAllWrites(t, c) })
 	t.Run("many sessions", func(t *testing.T) { manyReadOwnWrites(t, c) })
 	t.Run("dead backend", func(t *testing.T) { ownWritesOnADeadBackend(t, c) })
 }
