@@ -25,6 +25,7 @@ const (
 	loads
 	reads
 	lineWrites
+	readBeside
 )
 
 // Headlines are all of them, with rising keys. Async groups last a second, sync ones have the interval auto.
@@ -43,6 +44,8 @@ func Headlines() []Headline {
 	unique.Unique, many.Tables, many.Pace = true, 300, time.Second
 	rowStore, partial := unique, unique.In(Off) // partial updates use no group commit
 	rowStore.RowStore, partial.Partial = true, true
+	watched := insert(Tables[1], 1, 1)
+	watched.Interval, watched.Reader = AutoInterval, true
 	return []Headline{
 		{"insert-1", "INSERT, 1 row", inserts, insert(Tables[1], 1, 32)},
 		{"insert-100", "INSERT, 100 rows", inserts, insert(Tables[1], 100, 32)},
@@ -65,6 +68,7 @@ func Headlines() []Headline {
 		{"sync-unique-100", "sync INSERT into a UNIQUE table, 100 rows", upserts, unique.In(Sync)},
 		{"row-store-100", "INSERT into a UNIQUE table with a row store, 100 rows", upserts, rowStore},
 		{"partial-100", "partial update, 100 rows", upserts, partial},
+		{"insert-1-read", "INSERT, 1 row, beside 10 reads a second that miss no write", readBeside, watched},
 	}
 }
 

@@ -38,6 +38,8 @@ type Ingest struct {
 	Pace time.Duration
 	// Pipeline, if above 1, is how many INSERTs a connection sends before it reads a reply.
 	Pipeline int
+	// Reader adds a connection that queries the table ten times a second, and must see all acknowledged rows.
+	Reader bool
 }
 
 func (c Ingest) names() (test, variant string) {
@@ -123,6 +125,9 @@ func (c Ingest) ingest(ctx context.Context, s *session, r *Result, requests int6
 	if s.Doris {
 		// With rising keys its answer soon stops changing, so only files and versions can slow it down.
 		l.query = "SELECT COUNT(*) FROM " + s.path(names[0]) + " WHERE " + c.Table.names(1) + " < 100"
+	}
+	if c.Reader {
+		l.beside = s.reader("SELECT " + c.Table.names(1) + " FROM " + s.path(names[0]) + " LIMIT 10")
 	}
 	if c.Pipeline > 1 {
 		l.pipeline(c.Pipeline)

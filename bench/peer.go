@@ -186,7 +186,7 @@ var MariaDBOptions = []string{
 // without replicas does not need to be durable, and like dorisgo reads through the page cache.
 var MariaDB = &Peer{
 	Name: "mariadb", title: "MariaDB", program: "mariadbd", places: []string{"/usr/sbin", "/usr/local/sbin"},
-	does: inserts | upserts | manyTables | reads, syncs: true,
+	does: inserts | upserts | manyTables | reads | readBeside, syncs: true,
 	note: "has a buffer pool of 1 GB and no binary log. Pages that it writes at a later checkpoint are not counted.",
 	start: func(ctx context.Context, s *Server, program string, sets []string) error {
 		if err := s.DropRoot("mysql"); err != nil {

@@ -283,10 +283,11 @@ func (s *session) play(ctx context.Context, l *loop, what string, d time.Duratio
 	if l.drain != nil && s.Doris {
 		finish = s.trackLag(ctx, l)
 	}
+	stop := l.startBeside(ctx)
 	p, err := l.play(ctx, d, s.Timeout, func(p *pass) {
 		s.say(fmt.Sprintf("%s, %.0f s, %s/s", what, p.elapsed.Seconds(), commas(p.rate())))
 	})
-	err = errors.Join(err, finish(p))
+	err = errors.Join(err, stop(), finish(p))
 	if err == nil && l.drain != nil && p.longestLag == 0 {
 		err = l.drain()
 		p.lag = time.Since(p.start) - p.elapsed

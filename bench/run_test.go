@@ -94,6 +94,15 @@ func TestTablesAtAPace(t *testing.T) {
 	}
 }
 
+func TestAReaderBesideTheWriter(t *testing.T) {
+	f := &fake{}
+	_, err := f.run(t, Ingest{Table: Tables[0], Format: Text, Mode: Async, Connections: 1, Rows: 1, Reader: true})
+	wantError(t, err, "")
+	if !f.saw("SET read_own_writes = 'all'") {
+		t.Errorf("the server saw %q", f.seen)
+	}
+}
+
 func TestAsyncIsMeasuredUntilVisible(t *testing.T) {
 	for mode, want := range map[string]string{Async: "", Sync: "is 0, expected at least 2"} {
 		r, err := (&fake{delay: 1}).run(t, Ingest{Table: Tables[0], Format: Text, Mode: mode, Connections: 1, Rows: 1})
