@@ -91,7 +91,7 @@ import (
 //   - a small direct write travels in one message, and a backend may forward an urgent load;
 //   - partition.retention_bytes does not count what statements and compactions add (Exemption);
 //   - read_own_writes = all can be set globally, and leaves empty groups open;
-//   - a DELETE from a table of series raises its epoch;
+//   - a DELETE from a table of series raises its epoch, and labels wait for an overwrite of it;
 //   - a restored partition keeps the time of its last write.
 var FeatureLevel = 7 + uint32(len(trial))
 

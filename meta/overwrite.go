@@ -157,6 +157,13 @@ func (s *State) switchStaged(t *Table, o *Overwrite, wallMs int64) {
 			epoch = min(epoch, g.TableEpoch)
 		}
 	}
+	if t.KeepsLabels(s.featureLevel) { // samples would follow a commit that has left out its labels
+		for _, x := range s.book.Undecided() {
+			if x.TableID == t.ID && !x.HasWAL() && !x.IsLease() {
+				epoch = min(epoch, x.TableEpoch)
+			}
+		}
+	}
 	var used []*Partition
 	t.Partitions = each(t.Partitions, func(old *Partition) *Partition {
 		var p Partition

@@ -1,6 +1,7 @@
 package meta
 
 import (
+	"slices"
 	"testing"
 
 	"dorisgo/meta/txn"
@@ -41,6 +42,43 @@ func TestADeleteRaisesTheEpochOfSeries(t *testing.T) {
 		w.s.featureLevel = c.level
 		if got := walkSeries(w, c.claim); got != c.want {
 			t.Errorf("%+v: the epoch has risen by %d", c, got)
+		}
+	}
+}
+
+// walkOverwrite has a load commit while an overwrite is staged, while it is committed, and after it has replaced the
+// partitions. It returns the load's state after each.
+func walkOverwrite(w historyWalk, claim string) (states []txn.State) {
+	w.send(&ClaimNames{TableID: w.table().ID, Sent: claim})
+	load, overwrite := w.open(w.table()), w.open(w.table())
+	commitLoad := func() {
+		w.write(load, w.table().Partitions[0])
+		states = append(states, w.s.book.Get(load.ID).State)
+	}
+	w.send(&StageOverwrite{TableID: w.table().ID, TxnID: overwrite.ID, Whole: true, Partitions: []string{w.table().Partitions[0].Name}})
+	commitLoad()
+	w.send(&RaiseTableEpoch{TableID: w.table().ID})
+	published := w.write(overwrite, w.table().OverwriteOf(overwrite.ID).Staged[0])
+	commitLoad()
+	w.send(published)
+	commitLoad()
+	if dropped := w.s.book.Get(load.ID).DroppedRows; dropped > 0 {
+		w.t.Errorf("the commit has left out %d rows", dropped)
+	}
+	return states
+}
+
+func TestLabelsWaitForAnOverwrite(t *testing.T) {
+	waits, passes := []txn.State{txn.Prepare, txn.Prepare, txn.Committed}, []txn.State{txn.Committed}
+	for _, c := range []struct {
+		level uint32
+		claim string
+		want  []txn.State
+	}{{SeriesEpochLevel, "series", waits}, {SeriesEpochLevel, "samples", passes}, {SeriesEpochLevel - 1, "series", passes}} {
+		w := newHistoryWalk(t)
+		w.s.featureLevel = c.level
+		if got := walkOverwrite(w, c.claim); !slices.Equal(got[:len(c.want)], c.want) {
+			t.Errorf("%+v: the load is %v", c, got)
 		}
 	}
 }

@@ -1,8 +1,12 @@
 package meta
 
-import "dorisgo/meta/txn"
+import (
+	"dorisgo/doriserr"
+	"dorisgo/meta/txn"
+)
 
-// SeriesEpochLevel is the feature level from which the commit of a DELETE raises the epoch of a table of series.
+// SeriesEpochLevel is the feature level from which the commit of a DELETE raises the epoch of a table of series,
+// and an overwrite of such a table drops no labels that arrive while it runs.
 const SeriesEpochLevel = 7
 
 // HoldsSeries reports whether Prometheus' remote write has claimed t for labels. Backends remember which rows they have stored
@@ -18,4 +22,18 @@ func (s *State) forgetSeries(t *Table, x *txn.Txn, parts []txn.PartitionCommit) 
 	next.Epoch++
 	next.ModIndex, s.catalogIndex = s.index, s.index
 	s.putKept(&next)
+}
+
+// KeepsLabels reports whether the labels that arrive during an overwrite of t wait for its end, and so are kept.
+func (t *Table) KeepsLabels(featureLevel uint32) bool {
+	return featureLevel >= SeriesEpochLevel && t.HoldsSeries() && t.Keys == DuplicateKeys
+}
+
+// checkLabelsKept refuses a commit whose labels an overwrite would drop. Until the overwrite has written its rows,
+// its frontend also holds a lease, and the commit waits for that as usual.
+func (s *State) checkLabelsKept(t *Table, x *txn.Txn) error {
+	if len(t.Overwrites) == 0 || !t.KeepsLabels(s.featureLevel) || t.OverwriteOf(x.ID) != nil || s.book.LeaseHeld(x.Tables()) {
+		return nil
+	}
+	return doriserr.New(doriserr.Blocked, "an INSERT OVERWRITE of table %s has not ended yet, try again", t.Name)
 }

@@ -53,6 +53,21 @@ func (b *backendInsert) write(ctx context.Context, r *dispatch.Query) error {
 	})
 }
 
+// writeSeries is write for an overwrite of Prometheus' labels. A lease keeps new labels out of t from before the query
+// reads until the overwrite is staged, from when on Apply does that. The lease's empty commit proves that none got in.
+func (b *backendInsert) writeSeries(ctx context.Context, r *dispatch.Query, t *meta.Table) error {
+	visible := time.Duration(b.job.Load.VisibleMs) * time.Millisecond
+	_, err := b.srv.Dispatch.WithLease(ctx, dispatch.LeaseRequest{Read: []*meta.Table{t}, Visible: visible}, func(held context.Context, _ *dispatch.Lease) error {
+		if b.stream != nil {
+			return doriserr.New(doriserr.Conflict, "nothing was overwritten: the statement has lost its lease on table %s, run it again", t.Name)
+		}
+		writing, cancel := context.WithCancel(ctx) // the stream must outlive the lease
+		defer context.AfterFunc(held, cancel)()
+		return b.write(writing, r)
+	})
+	return err
+}
+
 func (b *backendInsert) attempt(query *bepb.QueryRequest, deadline time.Time) error {
 	job, id := proto.CloneOf(b.job), b.newID()
 	b.label = cmp.Or(job.Load.Label, txn.InsertLabel(id))

@@ -108,12 +108,20 @@ func (in *inserter) storeOnBackend(ctx context.Context, p *insertPlan, st *state
 	b.job.Strict, b.job.NumbersZero = p.target.Strict(), in.numbersZero(p.table)
 	b.job.Zone = now.Location().String()
 	in.describeLoad(b.job.Load, p, st)
-	err := in.reader.withQueryForWrite(ctx, st.id, tr, func(r *dispatch.Query) error { return b.write(ctx, r) })
+	leased := p.header.Overwrite && p.table.KeepsLabels(in.srv.Catalog.FeatureLevel())
+	err := in.reader.withQueryForWrite(ctx, st.id, tr, func(r *dispatch.Query) error {
+		if leased {
+			return b.writeSeries(ctx, r, p.table)
+		}
+		return b.write(ctx, r)
+	})
 	if err != nil {
 		return nil, dispatch.NotStored(err)
 	}
 	err = in.checkFiltered(&b.result)
-	if err == nil {
+	if err == nil && leased { // the lease has waited for the earlier groups
+		err = dispatch.NotStored(in.srv.Admin.PrepareRefill(ctx, in.user, p.table))
+	} else if err == nil {
 		err = in.endGroups(ctx, p)
 	}
 	if err != nil {

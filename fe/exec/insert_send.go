@@ -88,7 +88,7 @@ func (in *inserter) answer(p *insertPlan, st *statement, res *insert.Result, rep
 	if p.header.Overwrite && txn.State(reply.State) == txn.Committed {
 		in.user.Warn(fmt.Sprintf("the old rows stay until transaction %d is visible, and it will replace those that are loaded until then too", reply.TxnId))
 	}
-	if p.header.Overwrite && p.table.HoldsSeries() && !p.header.Temporary {
+	if p.header.Overwrite && p.table.HoldsSeries() && in.srv.Catalog.FeatureLevel() < meta.SeriesEpochLevel {
 		in.user.Warn("if Prometheus sent samples while this statement ran, their labels were replaced too, and PromQL finds them only if their series " +
 			"get another sample of the same day: to erase series while senders write, use DELETE")
 	}

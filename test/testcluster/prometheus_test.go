@@ -1,6 +1,7 @@
 package testcluster
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -102,7 +103,7 @@ func TestPrometheus(t *testing.T) {
 	c := startWith(t, o)
 	for name, run := range map[string]func(metrics){
 		"samples": promSamples, "matchers": promMatchers, "parameters": promParameters, "privileges": promPrivileges, "refusals": promRefusals, "kills": promKills,
-		"zones": promZones, "order": promErasureOrder, "periods": promPeriods,
+		"zones": promZones, "order": promErasureOrder, "periods": promPeriods, "overwrites": promOverwrites,
 		"erasures": func(m metrics) { promErasures(m, dir) },
 		"panels":   func(m metrics) { promPanels(m, &memory) },
 		"batches":  func(m metrics) { promBatches(m, &memory) },
@@ -347,10 +348,8 @@ func promPeriods(m metrics) {
 			m.t.Errorf("%+v: got %v", c, err)
 		}
 	}
-	m.warned("while senders write, use DELETE")
-	m.is("sum(count_over_time(m[9d] offset -3d))", 24)
-	m.exec("INSERT OVERWRITE TABLE samples SELECT * FROM samples")
 	m.warned("")
+	m.is("sum(count_over_time(m[9d] offset -3d))", 24)
 	m.script("DROP TABLE series\nDROP TABLE samples\nDROP TABLE copy")
 	// No Prometheus has written to these tables. PromQL reads only a series whose day is an instant, as in a restored dump.
 	m.exec("SET time_zone = 'UTC'")
@@ -449,6 +448,43 @@ func promErasureOrder(m metrics) {
 		m.write(204, "", sample("steady", 2))
 		m.is("sum(count_over_time(m[1h]))", m.first("SELECT count(*) FROM samples"))
 	}
+}
+
+// promOverwrites erases other series while senders bring series that have one sample each. PromQL must find them all.
+func promOverwrites(m metrics) {
+	m.write(204, "", m.series("m", map[int64]float64{0: 1}))
+	var sent, stored atomic.Int64
+	var done atomic.Bool
+	var senders sync.WaitGroup
+	stop := func() {
+		done.Store(true)
+		senders.Wait()
+	}
+	defer stop()
+	for range 2 {
+		senders.Go(func() {
+			for !done.Load() {
+				message, _ := (&prompb.WriteRequest{Timeseries: []prompb.TimeSeries{m.series("m", map[int64]float64{0: 1}, "pod", fmt.Sprint(sent.Add(1)))}}).Marshal()
+				w := m.to.post(m.t.Context(), "/prometheus/"+m.db+"/api/v1/write", bytes.NewReader(s2.EncodeSnappy(nil, message)))
+				if w.Code == http.StatusNoContent {
+					stored.Add(1)
+				} else if w.Code != http.StatusServiceUnavailable {
+					m.t.Errorf("a sender would drop its samples: %d %s", w.Code, w.Body)
+					return
+				}
+			}
+		})
+	}
+	day := time.Unix(m.midnight, 0).UTC().Format("p20060102150405")
+	for _, partitions := range []string{"", "PARTITION (*)", "PARTITION (" + day + ")"} {
+		before := stored.Load()
+		if !poll(m.t, time.Minute, func() bool { return stored.Load() > before+2 }) {
+			m.t.Fatal("the senders are stuck")
+		}
+		m.exec("INSERT OVERWRITE TABLE series " + partitions + " SELECT * FROM series WHERE name <> 'other'")
+	}
+	stop()
+	m.is("count(m)", stored.Load()+1)
 }
 
 // promBatches reads more samples than fit into the memory, and much denser ones than are expected.
