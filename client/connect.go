@@ -69,7 +69,12 @@ type Refusal struct {
 	// Frontend is its host and MySQL port.
 	Frontend string
 	Message  string
+	// Nodes is admin.Nodes in JSON. It is empty without Address.WantsNodes and the password of a user who may see them.
+	Nodes string
 }
+
+// NodesMark precedes Refusal.Nodes in the text of a frontend's error.
+const NodesMark = "\nnodes: "
 
 func (e UnreachableError) Error() string {
 	if e.Full {
@@ -108,7 +113,9 @@ func Connect(ctx context.Context, frontends []Address) (*Conn, error) {
 		none.Refused = none.Refused || ok
 		frontend := net.JoinHostPort(a.Host, strconv.Itoa(a.Port))
 		if ok && refused.Number == unreadyCode {
-			none.Unready = append(none.Unready, Refusal{frontend, refused.Message})
+			message, nodes, _ := strings.Cut(refused.Message, NodesMark)
+			refused.Message = message
+			none.Unready = append(none.Unready, Refusal{frontend, message, nodes})
 		}
 		none.reasons = append(none.reasons, frontend+": "+whyNoSession(err))
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"strings"
 
 	"github.com/go-sql-driver/mysql"
 )
@@ -23,6 +24,8 @@ type Address struct {
 	Params map[string]string
 	// AllowExpired logs in with an expired password too. Such a session can only set a new one.
 	AllowExpired bool
+	// WantsNodes asks a frontend that serves no clients for Refusal.Nodes.
+	WantsNodes bool
 }
 
 // Open returns a pool of connections to the address.
@@ -31,9 +34,14 @@ func Open(a Address) (*sql.DB, error) {
 	c.Net, c.Addr = "tcp", net.JoinHostPort(a.Host, strconv.Itoa(a.Port))
 	c.User, c.Passwd, c.DBName, c.Params = a.User, a.Password, a.DB, a.Params
 	c.TLS = a.TLS
+	var attributes []string
 	if a.AllowExpired {
-		c.ConnectionAttributes = "handles_expired_password:1"
+		attributes = append(attributes, "handles_expired_password:1")
 	}
+	if a.WantsNodes {
+		attributes = append(attributes, "wants_nodes:1")
+	}
+	c.ConnectionAttributes = strings.Join(attributes, ",")
 	c.Logger = &mysql.NopLogger{} // callers get the errors
 	c.AllowNativePasswords, c.InterpolateParams = true, true
 	conn, err := mysql.NewConnector(c)

@@ -13,6 +13,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -159,6 +160,7 @@ type Node struct {
 	fitness      *fitness.Monitor
 	nextFollower atomic.Uint64 // of the followers that are handed Stream Loads
 	readiness    *readiness
+	outage       *outage
 	s3           *objects
 	iceberg      *feiceberg.Catalog // from when HTTP opens
 
@@ -252,6 +254,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	n.compareConfig()
 	n.wg.Go(func() { n.cooler.RecordDirectory(n.ctx, n.Raft.CatalogChanged) })
 	n.readiness.joined.Store(true)
+	n.outage.forget()
 	n.wg.Go(func() { n.fitness.Run(n.ctx) })
 	n.wg.Go(func() { n.readiness.watch(n.ctx, n.MySQL.Dismiss, n.log) })
 	return nil
@@ -376,7 +379,8 @@ func (n *Node) wire(members *member.Members) {
 	n.readiness = &readiness{leaderless: n.Raft.Leaderless, waits: n.waits, missing: n.missing, unfit: n.fitness.Unfit}
 	n.readiness.awaitsBackend.Store(cfg.AwaitsBackend)
 	cfg.Protocol.Audit = n.audit
-	n.MySQL = mysql.New(loginGate{n.Exec, n.readiness}, cfg.Protocol)
+	n.outage = newOutage(n)
+	n.MySQL = mysql.New(loginGate{n.Exec, n.readiness, n.outage}, cfg.Protocol)
 	n.facts.Processes = n.MySQL
 	n.facts.Leaderless = func() bool { return n.Raft.Leader() == "" && n.missing() != "" }
 	n.autoTables = autotable.New(n.Raft.View, n.changer.Change, n.MySQL, func() autotable.Limits { return cfg.Limits().Auto })
@@ -542,7 +546,8 @@ const notJoined = `{"msg":"Server is not ready","code":503,"data":"this frontend
 
 func (n *Node) onceJoined(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if n.readiness.joined.Load() || r.URL.Path == "/api/health" {
+		isPage := r.URL.Path == "/" || strings.HasPrefix(r.URL.Path, "/ui/") // which then shows only the outage
+		if n.readiness.joined.Load() || r.URL.Path == "/api/health" || isPage {
 			h.ServeHTTP(w, r)
 			return
 		}

@@ -94,12 +94,13 @@ func (s *readiness) leaderlessFix() string {
 type loginGate struct {
 	*exec.Server
 	readiness *readiness
+	outage    *outage
 }
 
 // Credential implements mysql.Handler.
 func (g loginGate) Credential(ctx context.Context, user string, remote net.Addr) (c mysql.Credential, found bool, err error) {
 	if err := g.readiness.open(); err != nil {
-		return c, false, err
+		return c, false, &mysql.Closed{Why: err, ForNodes: func() mysql.Credential { return g.outage.credential(user, err) }}
 	}
 	return g.Server.Credential(ctx, user, remote)
 }

@@ -51,7 +51,7 @@ func TestAFrontendWithoutALeader(t *testing.T) {
 		if c.open {
 			continue
 		}
-		if _, _, err := (loginGate{&exec.Server{}, s}).Credential(t.Context(), "root", nil); !doriserr.Is(err, doriserr.Stopping) || !strings.Contains(err.Error(), twoMissing()) {
+		if _, _, err := (loginGate{&exec.Server{}, s, nil}).Credential(t.Context(), "root", nil); !doriserr.Is(err, doriserr.Stopping) || !strings.Contains(err.Error(), twoMissing()) {
 			t.Errorf("a login is refused with %v", err)
 		}
 		if _, err := (frontend{&Node{readiness: s}}).Authenticate(t.Context(), fehttp.Credentials{User: "root"}); !doriserr.Is(err, doriserr.Stopping) {

@@ -20,7 +20,7 @@ func TestOutage(t *testing.T) {
 	}{
 		{
 			"two machines down", []string{"no leader for 42s: " + missing + "1 of 3 answer: start b:9010 or [::1]:9010. If they run, connect to another frontend"},
-			"only 1 of 3 frontends can be reached, and a leader needs 2", "  b:9010\n", []string{"[::1]:9010", "b:9010"},
+			"only 1 of 3 frontends can be reached, and a leader needs 2", "frontend b:9010 does not answer", []string{"[::1]:9010", "b:9010"},
 		},
 		{
 			"two of five restart", []string{missing + "2 of 5 answer: start c:1 or d:1 or e:1", missing + "2 of 5 answer: start c:1 or d:1 or e:1 (3 of 9 log entries)"},

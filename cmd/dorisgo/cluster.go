@@ -15,41 +15,44 @@ import (
 
 func clusterCommand() *cobra.Command {
 	c := &cobra.Command{Use: "cluster", Short: "See how a cluster is"}
-	c.AddCommand(statusCommand(),
-		askCluster(&cobra.Command{
-			Use: "health", Short: "Exit with 0 if the cluster is healthy, otherwise with 1 and the reasons", Args: cobra.NoArgs,
+	c.AddCommand(
+		askStatus(&cobra.Command{
+			Use: "status", Short: "Show nodes, disks and tablets on one screen, and what needs attention",
+			Example: "  dorisgo cluster status -H db1,db2,db3",
+		}, func(s *admin.Status) (any, error) { return s, nil }, func(o *admin.Outage) any { return o }),
+		askStatus(&cobra.Command{
+			Use: "health", Short: "Exit with 0 if the cluster is healthy, otherwise with 1 and the reasons",
 			Example: "  until dorisgo cluster health -H db1,db2,db3; do sleep 5; done",
-		}, func(ctx context.Context, s *client.Conn, _ []string) (any, error) {
-			status, err := admin.Look(ctx, s)
-			if err != nil {
-				return nil, err
-			}
-			if !status.Healthy {
-				err = errors.New("the cluster is degraded")
-			}
-			return &admin.Verdict{Healthy: status.Healthy, Problems: status.Problems}, err
-		}))
+		}, verdictOf, func(o *admin.Outage) any { return &admin.Verdict{Problems: o.Problems} }))
 	return c
 }
 
-// statusCommand has a verdict even if no frontend lets it log in.
-func statusCommand() *cobra.Command {
-	c := &cobra.Command{
-		Use: "status", Short: "Show nodes, disks and tablets on one screen, and what needs attention", Args: cobra.NoArgs,
-		Example: "  dorisgo cluster status -H db1,db2,db3", ValidArgsFunction: cobra.NoFileCompletions,
+func verdictOf(s *admin.Status) (_ any, err error) {
+	if !s.Healthy {
+		err = errors.New("the cluster is degraded")
 	}
-	var l login
+	return &admin.Verdict{Healthy: s.Healthy, Problems: s.Problems}, err
+}
+
+// askStatus has a command print a result even if no frontend lets it log in.
+func askStatus(c *cobra.Command, ofStatus func(*admin.Status) (any, error), ofOutage func(*admin.Outage) any) *cobra.Command {
+	c.Args, c.ValidArgsFunction = cobra.NoArgs, cobra.NoFileCompletions
+	l := login{wantsNodes: true}
 	l.flags(c)
 	return output.Result(c, func(cmd *cobra.Command, _ []string) (any, error) {
 		s, err := l.connect(cmd.Context())
 		if outage := admin.OutageOf(err); outage != nil {
-			return outage, err
+			return ofOutage(outage), err
 		}
 		if err != nil {
 			return nil, err
 		}
 		defer s.Close()
-		return found(admin.Look(cmd.Context(), s))
+		status, err := admin.Look(cmd.Context(), s)
+		if err != nil {
+			return nil, err
+		}
+		return ofStatus(status)
 	})
 }
 

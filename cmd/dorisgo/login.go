@@ -24,6 +24,8 @@ type login struct {
 	secret    secret
 	ssl       bool
 	ca        string
+	// wantsNodes is that of client.Address.
+	wantsNodes bool
 }
 
 func (l *login) flags(c *cobra.Command) {
@@ -44,7 +46,7 @@ func (l *login) addresses() ([]client.Address, error) {
 	if err != nil {
 		return nil, usageError{err}
 	}
-	a := client.Address{User: l.user, Password: password, DB: l.db}
+	a := client.Address{User: l.user, Password: password, DB: l.db, WantsNodes: l.wantsNodes}
 	if l.ssl || l.ca != "" {
 		if a.TLS, err = trust.Client(l.ca); err != nil {
 			return nil, usageError{err}

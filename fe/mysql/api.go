@@ -36,6 +36,16 @@ type Credential struct {
 	Decide func(ctx context.Context, right, handlesExpired bool) error
 }
 
+// Closed is the error of Handler.Credential while nobody may log in.
+type Closed struct {
+	Why error
+	// ForNodes is what a client with the attribute wants_nodes must prove. Its Decide always fails the login.
+	ForNodes func() Credential
+}
+
+func (c *Closed) Error() string { return c.Why.Error() }
+func (c *Closed) Unwrap() error { return c.Why }
+
 // ConnInfo is what is known of a client when it has logged in.
 type ConnInfo struct {
 	// ID is the connection id that KILL and SHOW PROCESSLIST use.

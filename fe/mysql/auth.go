@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
+	"errors"
 	"net"
 
 	proto "github.com/go-mysql-org/go-mysql/mysql"
@@ -19,10 +20,11 @@ import (
 // for the native one, or for the password itself if TLS hides it.
 func (c *conn) authenticate(ctx context.Context, r *login, fresh bool) error {
 	cred, found, err := c.server.handler.Credential(ctx, r.user, c.w.conn.RemoteAddr())
-	if err != nil {
+	if closed, ok := errors.AsType[*Closed](err); ok && r.attrs["wants_nodes"] == "1" {
+		cred, err = closed.ForNodes(), nil
+	} else if err != nil {
 		return err
-	}
-	if !found {
+	} else if !found {
 		cred = c.server.nobody
 	}
 	plugin := c.server.opt.AuthPlugin

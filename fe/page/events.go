@@ -9,9 +9,14 @@ import (
 	"sync"
 	"time"
 
+	"dorisgo/client"
+	"dorisgo/client/admin"
 	"dorisgo/doriserr"
 	"dorisgo/internal/retry"
 )
+
+// eventsPath is the only path that is open during an outage, when no feed is polled.
+const eventsPath = "/ui/events"
 
 // pollTime bounds one poll of a feed.
 const pollTime = 10 * time.Second
@@ -23,6 +28,8 @@ type event struct {
 	Error string `json:"error,omitempty"`
 	// Denied says that the user lacks a privilege: nothing is wrong.
 	Denied bool `json:"denied,omitempty"`
+	// Closed says that the frontend serves no clients.
+	Closed bool `json:"closed,omitempty"`
 }
 
 // events streams the requested feeds until the browser leaves or its ticket is void. Each
@@ -75,13 +82,8 @@ func (p *Page) send(w http.ResponseWriter, r *http.Request, e event) error {
 // follow polls a feed again and again, but not before the last event was taken.
 func (p *Page) follow(ctx context.Context, name string, v viewer, events chan<- event) {
 	for {
-		value, err := p.poll(ctx, feeds[name], v)
-		e := event{feed: name, Value: value}
-		if err != nil {
-			e = event{feed: name, Error: err.Error(), Denied: doriserr.Is(err, doriserr.NoGlobalPrivilege)}
-		}
 		select {
-		case events <- e:
+		case events <- p.next(ctx, name, v):
 		case <-ctx.Done():
 			return
 		}
@@ -89,6 +91,21 @@ func (p *Page) follow(ctx context.Context, name string, v viewer, events chan<- 
 			return
 		}
 	}
+}
+
+// next returns the present event of a feed.
+func (p *Page) next(ctx context.Context, name string, v viewer) event {
+	if why := p.cfg.Open(); why != nil && name == "cluster" {
+		refusals := client.UnreachableError{Unready: []client.Refusal{p.cfg.Outage.Refuse(ctx, why)}}
+		return event{feed: name, Value: admin.OutageOf(refusals), Closed: true}
+	} else if why != nil {
+		return event{feed: name, Error: why.Error(), Closed: true}
+	}
+	value, err := p.poll(ctx, feeds[name], v)
+	if err != nil {
+		return event{feed: name, Error: err.Error(), Denied: doriserr.Is(err, doriserr.NoGlobalPrivilege)}
+	}
+	return event{feed: name, Value: value}
 }
 
 func (p *Page) poll(ctx context.Context, f feed, v viewer) (value any, err error) {

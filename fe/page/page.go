@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"dorisgo/client"
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
 	"dorisgo/fe/backends"
@@ -20,6 +21,7 @@ import (
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/show"
 	"dorisgo/internal/audit"
+	"dorisgo/meta"
 	"dorisgo/meta/priv"
 )
 
@@ -53,11 +55,21 @@ type Config struct {
 	API *fehttp.Server
 	// Open says why this frontend may not serve clients now.
 	Open func() error
+	// Outage serves operators meanwhile.
+	Outage Outage
 	// Sign authenticates a message in a way that only the cluster's nodes can.
 	Sign func(message []byte) []byte
 	// Audit may be nil.
 	Audit  *audit.Events
 	Logger *slog.Logger
+}
+
+// Outage is what a frontend that serves no clients tells the users who may see the nodes. Its accounts may be out of date.
+type Outage interface {
+	// Operator returns nil for any other user.
+	Operator(name string) (u *meta.User, clusterID string)
+	LogIn(ctx context.Context, l priv.Login) bool
+	Refuse(ctx context.Context, why error) client.Refusal
 }
 
 // Page is an http.Handler.
@@ -83,7 +95,7 @@ func New(cfg Config) *Page {
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, files, "ui/index.html") })
 	mux.Handle("GET /ui/{file}", http.FileServerFS(files))
 	mux.Handle("POST /ui/sign-in", handler(p.logIn))
-	mux.Handle("GET /ui/events", p.loggedIn(&p.streams, p.events))
+	mux.Handle("GET "+eventsPath, p.loggedIn(&p.streams, p.events))
 	mux.Handle("POST /ui/sql", p.loggedIn(&p.scripts, p.sql))
 	mux.Handle("GET /ui/columns", p.loggedIn(&p.scripts, p.columns))
 	mux.Handle("POST /ui/preview", p.loggedIn(&p.uploads, p.withUpload((*upload).preview)))

@@ -23,6 +23,8 @@ var errWrongLogin = doriserr.New(doriserr.AccessDenied, "Access denied: wrong us
 type account struct {
 	*meta.User
 	clusterID string
+	// closed is why the frontend serves no clients. If it is set, the account opens nothing but the list of nodes.
+	closed error
 }
 
 // account looks a user up, if the MySQL port would talk to this client.
@@ -30,13 +32,14 @@ func (p *Page) account(r *http.Request, name string) (a account, err error) {
 	if err := p.cfg.Sessions.CheckTransport(r.TLS != nil); err != nil {
 		return a, err
 	}
-	if err := p.cfg.Open(); err != nil {
-		return a, err
+	if a.closed = p.cfg.Open(); a.closed != nil {
+		a.User, a.clusterID = p.cfg.Outage.Operator(name)
+		return a, nil
 	}
 	if err := p.cfg.Catalog.TryCatchUp(r.Context()); err != nil {
 		return a, err
 	}
-	p.cfg.Catalog.View(func(st *meta.State) { a = account{st.User(name), st.ClusterID()} })
+	p.cfg.Catalog.View(func(st *meta.State) { a = account{User: st.User(name), clusterID: st.ClusterID()} })
 	return a, nil
 }
 
@@ -60,7 +63,11 @@ func (p *Page) bearer(r *http.Request) (_ string, err error) {
 	if err != nil {
 		return "", err
 	}
-	if a.User == nil || !signer.Equal(ticket, p.ticket(a, until)) {
+	valid := a.User != nil && signer.Equal(ticket, p.ticket(a, until))
+	if a.closed != nil && (!valid || r.URL.Path != eventsPath || priv.CheckAccount(a.User) != nil) {
+		return "", a.closed
+	}
+	if !valid {
 		return "", errLoggedOut
 	}
 	return user, priv.CheckAccount(a.User)
@@ -79,7 +86,12 @@ func (p *Page) logIn(w http.ResponseWriter, r *http.Request) (err error) {
 	if err != nil {
 		return err
 	}
-	_, a.User, err = p.cfg.Guard.LogIn(r.Context(), priv.Login{User: q.User, Password: q.Password, Denied: errWrongLogin})
+	login := priv.Login{User: q.User, Password: q.Password, Denied: errWrongLogin}
+	if a.closed == nil {
+		_, a.User, err = p.cfg.Guard.LogIn(r.Context(), login)
+	} else if a.User == nil || !p.cfg.Outage.LogIn(r.Context(), login) {
+		err = a.closed
+	}
 	p.cfg.Logger.Info("login to the web page", "user", q.User, "remote", r.RemoteAddr, "accepted", err == nil)
 	if err != nil {
 		return err

@@ -43,7 +43,8 @@ func TestOutage(t *testing.T) {
 	others := d.OtherFrontends()
 	d.Enter("kill " + others[0] + " be" + busy)
 	b.see(`Reads and writes work, but one more failure would stop them.* Frontends up 2 of 3 Backends up 2 of 3 Under-replicated tablets 4 of 4 Unavailable tablets 0 of 4`)
-	b.see(`Loads and commits per second [1-9]\d* loads`)
+	run(b, dp.Reload())
+	b.see(`Loads and commits per second [1-9]\d* loads .* Commits leave out UPDATEs`)
 	if now := run(b, dp.Evaluate[int](busySeconds)); now < 12 {
 		t.Errorf("since the kill, the curve has loads in only %d seconds", now)
 	}
@@ -66,6 +67,20 @@ func TestOutage(t *testing.T) {
 	b.see(`takes no reads or writes: a majority of the frontends is missing.* start 127\S+ or 127\S+`)
 	b.shoot("two-machines-down-long")
 	b.seeNoBareError()
+
+	// It still lists the nodes, also after a restart and to a user who logs in only then.
+	const nodeLists = `only 1 of 3 frontends.*Frontends up 1 of 3 Backends up 1 of 3.* Frontends Address(.* down ){2}.*Backends Address(.* down ){2}`
+	b.see(nodeLists)
+	d.Enter("restart " + d.Entry)
+	b.see(`has not joined its cluster yet`)
+	b.choose("Log out")
+	b.keys("#user", "root\r")
+	b.see(nodeLists)
+	b.until(`live.innerText === "Outage"`)
+	b.shoot("restarted-alone")
+	b.view("activity")
+	b.see(`Replicas under repair This is not known`)
+	b.view("overview")
 
 	d.Enter("start")
 	b.see(`Reads and writes work.* Frontends up 3 of 3 Backends up 3 of 3`)

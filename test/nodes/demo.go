@@ -15,8 +15,8 @@ import (
 // Demo is a running dorisgo demo, which is killed when its test ends.
 type Demo struct {
 	t testing.TB
-	// URL leads to the page that it has printed, which is that of the frontend entry.
-	URL, entry string
+	// URL leads to the page that it has printed, which is that of the frontend Entry.
+	URL, Entry string
 	in         io.Writer
 }
 
@@ -42,7 +42,7 @@ func StartDemo(t testing.TB) *Demo {
 		if m := webLine.FindStringSubmatch(lines.Text()); m != nil {
 			go io.Copy(io.Discard, out)          //nolint:errcheck // it ends with the demo
 			t.Cleanup(func() { _ = cmd.Wait() }) // it was killed
-			return &Demo{t: t, URL: m[1], entry: m[2], in: in}
+			return &Demo{t: t, URL: m[1], Entry: m[2], in: in}
 		}
 	}
 	err = cmd.Wait()
@@ -59,5 +59,5 @@ func (d *Demo) Enter(command string) {
 
 // OtherFrontends names the two frontends that do not serve URL.
 func (d *Demo) OtherFrontends() []string {
-	return slices.DeleteFunc([]string{"fe1", "fe2", "fe3"}, func(name string) bool { return name == d.entry })
+	return slices.DeleteFunc([]string{"fe1", "fe2", "fe3"}, func(name string) bool { return name == d.Entry })
 }

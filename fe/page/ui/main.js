@@ -74,7 +74,7 @@ function connect() {
   stream = new AbortController();
   api.follow(view.feeds, stream.signal, (name, event) => {
     feeds[name] = event;
-    if (feeds.cluster?.value && outage(feeds.cluster.value)) showLink('bad', 'Outage');
+    if (event.closed || feeds.cluster?.value && outage(feeds.cluster.value)) showLink('bad', 'Outage');
     else showLink(feeds.cluster?.error && !feeds.cluster.denied ? 'warn' : 'ok', 'Live');
     offers[name]?.(event);
     queueMicrotask(draw); // a mistake in drawing is not a lost connection

@@ -208,6 +208,7 @@ function jobs(all, filter) {
 }
 
 function repairs(c) {
+  if (c.availability.unavailable_tablets == null) return empty('This is not known without a leader.');
   const lacking = sum(c.databases ?? [], d => d.tablets - d.healthy);
   return list(c.repairs, lacking ? `No copy is under way for ${counted(lacking, 'tablet')} with too few replicas.` : 'Every tablet has its replicas.', [
     ['Tablet', 'wide', r => h('b', r.tablet_id)],
