@@ -5,6 +5,7 @@ import (
 
 	fehttp "dorisgo/fe/http"
 	"dorisgo/fe/page"
+	"dorisgo/internal/retry"
 )
 
 // Page serves the web page.
@@ -15,5 +16,10 @@ func (n *Node) Page() http.Handler {
 		Sessions: n.MySQL, API: api, Open: n.readiness.open, Outage: n.outage, Sign: n.cfg.Pool.Self().Sign, Audit: n.audit, Logger: n.log,
 	})
 	n.http.RegisterOnShutdown(p.EndStreams)
+	n.wg.Go(func() {
+		for retry.Sleep(n.ctx, page.RecordPause) {
+			p.Record(n.ctx)
+		}
+	})
 	return p
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"dorisgo/internal/pulse"
@@ -58,26 +57,14 @@ type wals struct {
 }
 
 func pollActivity(ctx context.Context, v viewer) (any, error) {
-	ctx, cancel := context.WithTimeout(ctx, backendTime)
-	defer cancel()
 	tables := v.tables()
 	ids := slices.Sorted(maps.Keys(tables))
-	asked := ids
-	if v.user.Rights().Allow(priv.Load, meta.Scope{}) { // such a user finds all failed loads under Errors
-		asked = append(slices.Clip(ids), pulse.NoTable)
+	audience := v.user.Vars.User
+	if v.user.Rights().Allow(priv.Load, meta.Scope{}) {
+		audience = allTables
 	}
-	var backends []*meta.Backend
-	v.Catalog.View(func(st *meta.State) { backends = st.Backends() })
 	now := time.Now().Unix()
-	replies := make([]*bepb.StatusReply, len(backends))
-	var wg sync.WaitGroup
-	for i, b := range backends {
-		if b.Alive {
-			// The error names addresses, which are not for every user.
-			wg.Go(func() { replies[i], _ = v.Backends.Status(ctx, b, asked...) })
-		}
-	}
-	wg.Wait()
+	backends, replies := v.past.ask(ctx, v.Config, audience, ids, now)
 
 	a := &activity{Loads: map[string][]int64{}, Queues: []queue{}, WALs: []wals{}}
 	for i, r := range replies {
@@ -85,7 +72,6 @@ func pollActivity(ctx context.Context, v viewer) (any, error) {
 			a.Warnings = append(a.Warnings, fmt.Sprintf("Backend %d does not answer: its latest loads, its queues and its WALs are missing here.", backends[i].ID))
 			continue
 		}
-		v.past.add(reporter{v.user.Vars.User, backends[i].ID, backends[i].BootEpoch}, report{now, r.Seconds})
 		busy := map[int64]*bepb.TableActivity{}
 		for _, t := range r.Tables {
 			busy[t.TableId] = t
@@ -94,7 +80,7 @@ func pollActivity(ctx context.Context, v viewer) (any, error) {
 			a.add(place{tables[id].DB + "." + tables[id].Table, backends[i].ID}, busy[id], r.Wals[id])
 		}
 	}
-	a.Seconds = curves(v.past.sum(v.user.Vars.User, now))
+	a.Seconds = curves(v.past.sum(audience, now))
 	return a, nil
 }
 

@@ -1,11 +1,22 @@
 package page
 
 import (
+	"context"
 	"maps"
+	"slices"
 	"sync"
+	"time"
 
 	"dorisgo/internal/pulse"
+	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
+)
+
+const (
+	// allTables takes the place of the name of a user who may load all tables. Such users share their reports.
+	allTables = ""
+	// RecordPause is the time between calls of Record, and so how much of a dead backend's past may be missing if no page was open.
+	RecordPause = 5 * time.Second
 )
 
 // past keeps the last report of each backend process, for each user who watches the page. Backends count
@@ -29,21 +40,63 @@ type report struct {
 	seconds []*bepb.LoadSecond
 }
 
-// add replaces a reporter's last report.
+// Record collects the reports of all tables, for the pages that are opened after a backend has died.
+func (p *Page) Record(ctx context.Context) {
+	var ids []int64
+	p.cfg.Catalog.View(func(st *meta.State) {
+		if all := st.Backends(); len(all) == 1 && p.cfg.Backends.Local(all[0]) != nil { // a standalone dies as one
+			return
+		}
+		for _, t := range st.Tables(0) {
+			ids = append(ids, t.ID)
+		}
+	})
+	if ids != nil {
+		p.past.ask(ctx, &p.cfg, allTables, ids, time.Now().Unix())
+	}
+}
+
+// ask gets the backends' reports of a user's tables at the Unix time now, and keeps them. A reply is nil if its backend does not answer.
+func (p *past) ask(ctx context.Context, cfg *Config, user string, ids []int64, now int64) (backends []*meta.Backend, replies []*bepb.StatusReply) {
+	ctx, cancel := context.WithTimeout(ctx, backendTime)
+	defer cancel()
+	if user == allTables { // such a user finds all failed loads under Errors
+		ids = append(slices.Clip(ids), pulse.NoTable)
+	}
+	cfg.Catalog.View(func(st *meta.State) { backends = st.Backends() })
+	replies = make([]*bepb.StatusReply, len(backends))
+	var wg sync.WaitGroup
+	for i, b := range backends {
+		if !b.Alive {
+			continue
+		}
+		wg.Go(func() {
+			// The error names addresses, which are not for every user.
+			if r, err := cfg.Backends.Status(ctx, b, ids...); err == nil {
+				replies[i] = r
+				p.add(reporter{user, b.ID, b.BootEpoch}, report{now, r.Seconds})
+			}
+		})
+	}
+	wg.Wait()
+	return backends, replies
+}
+
+// add replaces a reporter's last report, and forgets all that are too old to count.
 func (p *past) add(from reporter, r report) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.reports == nil {
 		p.reports = map[reporter]report{}
 	}
+	maps.DeleteFunc(p.reports, func(_ reporter, old report) bool { return r.at-old.at >= pulse.Window })
 	p.reports[from] = r
 }
 
-// sum adds up a user's reports as of the Unix time now, newest second first, and forgets all that are too old to count.
+// sum adds up a user's reports as of the Unix time now, newest second first.
 func (p *past) sum(user string, now int64) []pulse.Second {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	maps.DeleteFunc(p.reports, func(_ reporter, r report) bool { return now-r.at >= pulse.Window })
 	sums := make([]pulse.Second, pulse.Window)
 	for from, r := range p.reports {
 		if from.user != user {

@@ -37,7 +37,8 @@ func TestACurveKeepsThePastOfADeadBackend(t *testing.T) {
 	add(reporter{"ann", 2, 1}, 102, 3, 8, 3, 3)
 	expect("it has restarted", 102, 8, 8, 8, 8, 0)
 	expect("much later", 102+pulse.Window, 0)
-	if len(p.reports) > 0 {
+	add(reporter{"ann", 2, 1}, 102+pulse.Window)
+	if len(p.reports) > 1 {
 		t.Errorf("%d reports stay", len(p.reports))
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"dorisgo/be/ingest"
 	"dorisgo/fe"
 	"dorisgo/fe/exec"
+	"dorisgo/fe/page"
 )
 
 // visitor uses the web page of a frontend as its script does.
@@ -181,6 +182,25 @@ func TestPage(t *testing.T) {
 		if _, err := io.Copy(io.Discard, streams[i].Body); err != nil {
 			t.Errorf("stream %d does not end: %v", i, err)
 		}
+	}
+}
+
+// TestANewPageHasADeadBackendsPast: nobody has logged in before the backend dies.
+func TestANewPageHasADeadBackendsPast(t *testing.T) {
+	t.Parallel()
+	c := startForFaults(t, 1, 2)
+	s := connect(t, c, 0)
+	created(s, "d", "k INT", `DISTRIBUTED BY HASH(k) BUCKETS 1`)
+	s.exec("INSERT INTO t VALUES (1), (2), (3)")
+	time.Sleep(time.Second) // backends report whole seconds
+	handler := c.FEs[0].Node.Page()
+	handler.(*page.Page).Record(t.Context())
+	c.KillBackend(0)
+	c.KillBackend(1)
+	server := httptest.NewServer(handler)
+	t.Cleanup(server.Close)
+	if event := (visitor{t: t, url: server.URL}).as("root", "").await("activity", "does not answer"); !strings.Contains(event, `"loads":1,"failed":0,"rows":3`) {
+		t.Errorf("the curves lack the load: %.300s", event)
 	}
 }
 

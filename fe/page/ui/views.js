@@ -96,12 +96,13 @@ function curves(all, pointer) {
   const ms = key => of(key).map(us => us ? us / 1e3 : null);
   // Between two commits, the delay of the last one stands for as long as loads arrive.
   const delays = ms('delay').map((v, age, each) => v ?? (seconds[age].loads ? each.slice(age).find(Boolean) : null) ?? null);
-  return h('div.columns.four',
+  return [h('div.columns.four',
     chart('Loads and commits per second', linear, short, pointer, [
       {name: 'loads', tone: 'accent', values: of('loads'), filled: true}, {name: 'commits', tone: 'second', values: of('commits')}, {name: 'failed', tone: 'bad', values: of('failed')}]),
     chart('Rows per second', linear, short, pointer, [{name: 'stored', tone: 'accent', values: of('rows'), filled: true}]),
     chart('Load latency', logarithmic, duration, pointer, [{name: 'p50', tone: 'accent', values: ms('p50')}, {name: 'p99', tone: 'second', values: ms('p99')}]),
-    chart('Delay until visible', logarithmic, duration, pointer, [{name: 'longest', tone: 'accent', values: delays}]));
+    chart('Delay until visible', logarithmic, duration, pointer, [{name: 'longest', tone: 'accent', values: delays}])),
+  h('small', 'Commits leave out UPDATEs, transactions and two-phase loads.')];
 }
 
 function nodes(c) {
