@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	mathrand "math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -213,6 +214,9 @@ func (m *Members) claim(ctx context.Context, cluster string, others map[string]*
 	return g.Wait()
 }
 
+// dialing matches the names of Go's operations in the error of a connection, which gRPC passes on only as text.
+var dialing = regexp.MustCompile(`cannot dial "[^"]*": dial tcp \S+: (connect: )?`)
+
 // listed is the reasons of silent seeds, for the end of a sentence.
 func listed(silent []error) string {
 	if len(silent) == 0 {
@@ -220,7 +224,7 @@ func listed(silent []error) string {
 	}
 	var out []string
 	for _, err := range silent {
-		out = append(out, err.Error())
+		out = append(out, dialing.ReplaceAllString(err.Error(), ""))
 	}
 	slices.Sort(out)
 	return ": " + strings.Join(out, "; ")

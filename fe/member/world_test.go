@@ -226,7 +226,7 @@ func call[Q, A any](ctx context.Context, c client, q Q, f func(*Server, context.
 	defer c.w.travel()
 	to := c.w.at(c.host)
 	if to == nil || c.uuid != "" && to.cfg.Node.ID() != c.uuid {
-		return a, errors.New("connection refused")
+		return a, errors.New(`cannot dial "fe:1": dial tcp 10.0.0.1:1: connect: connection refused`)
 	}
 	return f(&Server{m: to}, ctx, q)
 }
