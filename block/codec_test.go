@@ -138,6 +138,7 @@ func FuzzDecodeAppend(f *testing.F) {
 			b := New(types)
 			rest, err := DecodeAppend(b, src)
 			checkDecodeColumns(t, src, b, err == nil)
+			checkDecodePicked(t, src, b, err == nil)
 			if b.MemSize() > 4096+len(src)*rowsPerByte*20*len(types)*2 {
 				t.Fatalf("%d bytes made %d", len(src), b.MemSize())
 			}
@@ -170,6 +171,38 @@ func checkDecodeColumns(t *testing.T, src []byte, whole *Block, sound bool) {
 		want := &Block{cols: whole.cols[i : i+1], rows: whole.rows}
 		if sound && (err != nil || !bytes.Equal(AppendEncoded(nil, got[0]), AppendEncoded(nil, want))) {
 			t.Fatalf("column %d of %x differs when decoded alone: %v", i, src, err)
+		}
+	}
+}
+
+// checkDecodePicked decodes every nth row and column of src, twice into one block. If src is sound, whole has its rows.
+func checkDecodePicked(t *testing.T, src []byte, whole *Block, sound bool) {
+	var cols []value.Column
+	for _, typ := range whole.Types() {
+		cols = append(cols, value.Column{Type: typ})
+	}
+	rows, _ := DecodeRows(src)
+	for n := 1; n <= 3; n++ {
+		var wanted []int
+		var picked []int32
+		some := &Block{rows: whole.rows}
+		for i := n - 1; i < len(cols); i += n {
+			wanted = append(wanted, i)
+			some.cols = append(some.cols, whole.cols[i])
+		}
+		for row := n / 2; row < rows; row += n {
+			picked = append(picked, int32(row))
+		}
+		got := New(some.Types())
+		err := errors.Join(DecodePicked(got, src, cols, wanted, picked), DecodePicked(got, src, cols, wanted, picked))
+		if DecodePicked(got, src, cols, wanted, []int32{int32(rows)}) == nil {
+			t.Fatalf("%x has a row after its last", src)
+		}
+		if err != nil && (sound || got.Rows() > 0 || got.Col(0).Len() > 0) {
+			t.Fatalf("%x leaves %d rows: %v", src, got.Rows(), err)
+		}
+		if sound && !bytes.Equal(AppendEncoded(nil, got), AppendEncoded(nil, some.Gather(append(picked, picked...)))) {
+			t.Fatalf("columns %v of rows %v of %x differ when decoded alone", wanted, picked, src)
 		}
 	}
 }

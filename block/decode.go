@@ -64,30 +64,18 @@ func firstByte(b []byte) byte {
 // decodeAppend appends rows values and returns the bytes after them. On error
 // the column may hold some of them, in a state that truncate can undo.
 func (c *Column) decodeAppend(src []byte, rows int) ([]byte, error) {
-	if len(src) == 0 {
-		return nil, corrupt("no flag byte")
-	}
-	flag, src := src[0], src[1:]
-	var valid []byte
-	switch flag {
-	case flagNoNulls:
-	case flagValidity:
-		n := (rows + 7) / 8
-		if len(src) < n {
-			return nil, corrupt("validity bitmap of %d bytes, %d are left", n, len(src))
-		}
-		valid, src = src[:n], src[n:]
-		if rows&7 != 0 && valid[n-1]>>(rows&7) != 0 {
-			return nil, corrupt("validity bits after the last row")
-		}
-		if countNulls(valid, rows) == 0 {
-			return nil, corrupt("validity bitmap without a NULL")
-		}
-	case flagAllNull:
+	valid, src, allNull, err := columnHead(src, rows)
+	switch {
+	case err != nil:
+		return nil, err
+	case allNull:
 		c.appendNulls(rows)
 		return src, nil
-	default:
-		return nil, corrupt("flag byte %d", flag)
+	case valid == nil:
+	case rows&7 != 0 && valid[len(valid)-1]>>(rows&7) != 0:
+		return nil, corrupt("validity bits after the last row")
+	case countNulls(valid, rows) == 0:
+		return nil, corrupt("validity bitmap without a NULL")
 	}
 	if c.width > 0 {
 		return c.decodeFixed(src, rows, valid)

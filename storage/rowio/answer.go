@@ -1,6 +1,7 @@
 package rowio
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -29,6 +30,8 @@ type Answer struct {
 	// order says, for each place in the answer, which of rows belongs there.
 	order   []int32
 	missing map[*tablet.Rowset][]missingRow
+	// stored is for the inline rowset that was read last.
+	stored storedColumns
 }
 
 // NewAnswer collects at most so many bytes of rows, in the memory of a block, unless that is nil.
@@ -106,14 +109,18 @@ func (a *Answer) Finish(ctx context.Context) (*block.Block, error) {
 	if a.missing == nil {
 		return a.rows, nil
 	}
+	var inline []*tablet.Rowset
 	for rs, rows := range a.missing {
-		read := a.readInline
-		if rs.Kind == rowset.File {
-			read = a.readFile
-		}
-		if err := read(ctx, rs, rows); err != nil {
+		if rs.Kind == rowset.Inline {
+			inline = append(inline, rs)
+		} else if err := a.readFile(ctx, rs, rows); err != nil {
 			return nil, err
 		}
+	}
+	// That is the order of their keys in Pebble.
+	slices.SortFunc(inline, func(x, y *tablet.Rowset) int { return cmp.Compare(x.TxnID, y.TxnID) })
+	if err := a.from.eachInline(ctx, inline, a.pickInline); err != nil {
+		return nil, err
 	}
 	if len(a.order) == a.rows.Rows() && slices.IsSorted(a.order) {
 		return a.rows, nil
@@ -128,21 +135,71 @@ func (a *Answer) put(place int, b *block.Block, i int) error {
 	return a.checkSize()
 }
 
-func (a *Answer) readInline(ctx context.Context, rs *tablet.Rowset, rows []missingRow) error {
-	for b, err := range a.from.Read(ctx, rs, a.decoder.Columns) {
-		if err != nil {
+// pickInline decodes only the wanted values of an inline rowset, of which a lookup mostly needs few rows.
+func (a *Answer) pickInline(rs *tablet.Rowset, data []byte) error {
+	rows := a.missing[rs]
+	slices.SortFunc(rows, func(x, y missingRow) int { return cmp.Compare(x.Position(), y.Position()) })
+	if int64(rows[len(rows)-1].Position()) >= rs.Rows {
+		return errNotInRowset(rs)
+	}
+	picked := make([]int32, len(rows))
+	for i, row := range rows {
+		picked[i] = int32(row.Position())
+	}
+	at := a.rows.Rows() - 1
+	if err := a.appendPicked(rs, data, slices.Compact(picked)); err != nil {
+		return err
+	}
+	for i, row := range rows {
+		if i == 0 || row.Position() != rows[i-1].Position() {
+			at++
+			a.order[row.place] = int32(at)
+		} else if err := a.put(row.place, a.rows, at); err != nil { // each repeat of a key counts against the limit
 			return err
 		}
-		for _, row := range rows {
-			if int(row.Position()) >= b.Rows() {
-				return errNotInRowset(rs)
-			}
-			if err := a.put(row.place, b, int(row.Position())); err != nil {
-				return err
-			}
+	}
+	return a.checkSize()
+}
+
+// appendPicked adds some rows of an inline rowset to a.rows.
+func (a *Answer) appendPicked(rs *tablet.Rowset, data []byte, picked []int32) error {
+	want := a.decoder.Columns
+	if a.stored.of != rs.ColumnsID || a.stored.places == nil {
+		a.stored = storedColumnsOf(rs, want)
+	}
+	into := a.rows
+	if !value.SameColumns(a.stored.columns, want) {
+		into = block.New(value.Types(a.stored.columns))
+	}
+	if err := block.DecodePicked(into, data, rs.Columns, a.stored.places, picked); err != nil {
+		return damaged(rs, "unreadable: "+err.Error())
+	}
+	if into == a.rows {
+		return nil
+	}
+	b, err := into.Project(a.stored.columns, want)
+	if err == nil {
+		a.rows.AppendBlock(b)
+	}
+	return err
+}
+
+// storedColumns are the columns that a lookup needs of the rowsets with one ColumnsID, and their places there.
+type storedColumns struct {
+	of      rowset.ColumnsID
+	columns []value.Column
+	places  []int
+}
+
+func storedColumnsOf(rs *tablet.Rowset, want []value.Column) storedColumns {
+	s := storedColumns{of: rs.ColumnsID, columns: make([]value.Column, 0, len(want)), places: make([]int, 0, len(want))}
+	for i := range rs.Columns {
+		if c := &rs.Columns[i]; slices.ContainsFunc(want, func(w value.Column) bool { return w.UniqueID == c.UniqueID }) {
+			s.columns = append(s.columns, *c)
+			s.places = append(s.places, i)
 		}
 	}
-	return nil
+	return s
 }
 
 func (a *Answer) fetch(ctx context.Context, rs *tablet.Rowset, rows []missingRow) (done bool, _ error) {
