@@ -43,7 +43,7 @@ var txnCommands = []*commandType{
 				PrecommitTimeoutMs: c.PrecommitTimeoutMs, Lost: c.Lost, Bases: each(c.Bases, baseToPB),
 				CopiedShadow: c.Copied.ShadowID, CopiedTablet: c.Copied.TabletID, CopiedMore: c.Copied.More,
 				Tokens: c.Claim.Tokens, Repeats: c.Claim.Repeats, Holders: c.Claim.Holders,
-				Small: c.Small, Name: namingToPB(c.Name), Next: idToPB(c.Next), Draft: draftToPB(c.Draft),
+				Small: c.Small, Name: namingToPB(c.Name), Next: idToPB(c.Next), Draft: draftToPB(c.Draft), Partial: c.Partial,
 			}
 			if c.Progress != nil {
 				p.Progress = progressToPB(c.Progress)
@@ -57,7 +57,7 @@ var txnCommands = []*commandType{
 				PrecommitTimeoutMs: p.PrecommitTimeoutMs, Lost: p.Lost, Bases: each(p.Bases, baseFromPB),
 				Copied: Copied{p.CopiedShadow, p.CopiedTablet, p.CopiedMore},
 				Claim:  txn.Claim{Tokens: p.Tokens, Repeats: p.Repeats, Holders: p.Holders},
-				Small:  p.Small, Name: namingFromPB(p.Name), Next: idFromPB(p.Next), Draft: draftFromPB(p.Draft),
+				Small:  p.Small, Name: namingFromPB(p.Name), Next: idFromPB(p.Next), Draft: draftFromPB(p.Draft), Partial: p.Partial,
 			}
 			if p.Progress != nil {
 				c.Progress = progressFromPB(p.Progress)
@@ -207,6 +207,8 @@ type CommitTxn struct {
 	Progress *Progress
 	// Draft takes the place of TxnID, from DraftLevel on.
 	Draft *txn.Draft
+	// Partial is that of txn.Commit, from PartialLevel on.
+	Partial bool
 }
 
 func (c *CommitTxn) apply(s *State) (Result, error) {
@@ -259,7 +261,7 @@ func (c *CommitTxn) decide(s *State) (Result, error) {
 	return s.commit(&txn.Commit{
 		TxnID: c.TxnID, Owner: c.Owner, Partitions: s.present(c.Partitions), LoadedRows: c.LoadedRows, FilteredRows: c.FilteredRows,
 		TwoPhase: c.TwoPhase, PrecommitTimeoutMs: timeout, Lost: c.Lost, Claim: c.Claim, Targets: targets, WallMs: c.WallMs,
-		Small: c.Small,
+		Small: c.Small, Partial: c.Partial,
 	})
 }
 

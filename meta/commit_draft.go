@@ -8,6 +8,10 @@ import (
 // DraftLevel is the feature level from which a commit may have a Draft.
 const DraftLevel = 5
 
+// PartialLevel is the feature level from which a commit may be Partial, and a partial update may be the member of
+// a draft. An older backend would store such a member as whole rows.
+const PartialLevel = 7
+
 // commitDraft begins and commits the transaction of a draft. A refusal leaves no trace, so the error has no transaction.
 func (s *State) commitDraft(c *CommitTxn) (Result, error) {
 	d := c.Draft
@@ -32,7 +36,7 @@ func (s *State) commitDraft(c *CommitTxn) (Result, error) {
 		return Result{}, err
 	}
 	res, err := s.commit(&txn.Commit{
-		TxnID: d.ID, Owner: t.Owner, Partitions: s.present(c.Partitions), LoadedRows: c.LoadedRows, Small: c.Small, WallMs: c.WallMs,
+		TxnID: d.ID, Owner: t.Owner, Partitions: s.present(c.Partitions), LoadedRows: c.LoadedRows, Small: c.Small, Partial: c.Partial, WallMs: c.WallMs,
 	})
 	if err != nil {
 		s.book.Withdraw(t.ID)

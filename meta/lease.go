@@ -22,8 +22,7 @@ func (s *State) LeaseAwaits(c *BeginTxn) (groups []*txn.Txn) {
 		switch t := s.tables[u.TableID]; {
 		case t == nil:
 		case u.Read:
-			truncated := func(g *txn.Txn) bool { return g.TableEpoch < t.TruncatedEpoch() }
-			groups = append(groups, slices.DeleteFunc(s.book.Unread(t.ID, c.Barrier), truncated)...)
+			groups = append(groups, s.book.Unread(t.ID, c.Barrier, t.TruncatedEpoch())...)
 		case t.Ordered():
 			groups = append(groups, s.book.Awaited(t.ID, c.Barrier)...)
 		}

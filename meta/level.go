@@ -92,6 +92,7 @@ import (
 //   - partition.retention_bytes does not count what statements and compactions add (Exemption);
 //   - read_own_writes = all can be set globally, and leaves empty groups open;
 //   - a DELETE from a table of series raises its epoch, and labels wait for an overwrite of it;
+//   - partial updates may be the members of a draft, and pass no async group;
 //   - a restored partition keeps the time of its last write.
 var FeatureLevel = 7 + uint32(len(trial))
 
@@ -188,6 +189,9 @@ func (s *State) MayPropose(c Command) error {
 		}
 		if c.Draft != nil && s.featureLevel < DraftLevel {
 			return doriserr.New(doriserr.Unsupported, "a commit without a begin needs feature level %d, and this cluster is at %d", DraftLevel, s.featureLevel)
+		}
+		if c.Partial && s.featureLevel < PartialLevel {
+			return doriserr.New(doriserr.Unsupported, "a commit that passes no group needs feature level %d, and this cluster is at %d", PartialLevel, s.featureLevel)
 		}
 		if c.Progress != nil {
 			return s.CheckRoutineLoads()

@@ -16,16 +16,28 @@ func (m *Manager) AwaitEarlier(ctx context.Context, txnID int64, timeout time.Du
 	if m.cfg.Node.View(func(s *meta.State) { t = s.Txn(txnID) }); t == nil {
 		return nil, doriserr.New(doriserr.TxnNotFound, "transaction [%d] not found", txnID)
 	}
-	reader := &meta.BeginTxn{Uses: []txn.Use{{TableID: t.TableID, Read: true}}, Barrier: t.ID}
 	if t.IsLease() {
-		reader.Barrier = t.Barrier // later groups wait for the lease
+		return m.awaitBelow(ctx, t.TableID, t.Barrier, timeout) // later groups wait for the lease
 	}
+	return m.awaitBelow(ctx, t.TableID, t.ID, timeout)
+}
+
+// AwaitBegun is AwaitEarlier for a draft, which has no transaction yet. It waits for the groups that have
+// begun so far, so the state must show all that was acknowledged before the call.
+func (m *Manager) AwaitBegun(ctx context.Context, tableID int64, timeout time.Duration) (map[int64]int64, error) {
+	var barrier int64
+	m.cfg.Node.View(func(s *meta.State) { barrier = s.NextTxnID() })
+	return m.awaitBelow(ctx, tableID, barrier, timeout)
+}
+
+func (m *Manager) awaitBelow(ctx context.Context, tableID, barrier int64, timeout time.Duration) (map[int64]int64, error) {
+	reader := &meta.BeginTxn{Uses: []txn.Use{{TableID: tableID, Read: true}}, Barrier: barrier}
 	if err := m.awaitAcknowledged(ctx, m.termEnd(), reader, timeout); err != nil {
 		return nil, err
 	}
 	versions := map[int64]int64{}
 	m.cfg.Node.View(func(s *meta.State) {
-		if table := s.Table(t.TableID); table != nil { // else the commit is refused
+		if table := s.Table(tableID); table != nil { // else the commit is refused
 			for _, p := range table.AllPartitions() {
 				v, _ := s.PartitionVersion(p.ID)
 				versions[p.ID] = v.Committed

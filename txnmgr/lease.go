@@ -116,8 +116,8 @@ func (m *Manager) proposeInOrder(ctx context.Context, c meta.Command, ended <-ch
 		}
 		var dead error
 		_, err = m.awaitGroups(ctx, ended, func(s *meta.State) []*txn.Txn {
-			groups := s.Awaited(res.Txn)
-			if dead = stranded(s, nil, groups); dead != nil {
+			groups, uses := awaitedBy(s, c, res.Txn)
+			if dead = stranded(s, uses, groups); dead != nil {
 				return nil
 			}
 			return groups
@@ -126,6 +126,15 @@ func (m *Manager) proposeInOrder(ctx context.Context, c meta.Command, ended <-ch
 			return meta.Result{}, err
 		}
 	}
+}
+
+// awaitedBy returns the groups that keep c from committing t, and the table that t reads, if any.
+func awaitedBy(s *meta.State, c meta.Command, t *txn.Txn) ([]*txn.Txn, []txn.Use) {
+	if commit, ok := c.(*meta.CommitTxn); !ok || !commit.Partial {
+		return s.Awaited(t), nil
+	}
+	uses := []txn.Use{{TableID: t.TableID, Read: true}}
+	return s.LeaseAwaits(&meta.BeginTxn{Uses: uses, Barrier: t.Barrier}), uses
 }
 
 // proposeDraftInLine refuses a draft that would wait long for a lease. Its loads then begin transactions,

@@ -141,6 +141,7 @@ func (l *Load) writeInTxn(ctx context.Context) error {
 		Blocks: src, Partial: src.rows.Partial(l.NewKeys), Job: l.Job,
 		// Only a begin keeps the rows from a partition that has taken the place of a named one.
 		Small:   l.Length > 0 && l.Length <= smallBody && l.Partitions == nil,
+		Clean:   func() bool { return src.done && src.rows.Counts().Filtered == 0 },
 		Written: func() (int64, error) { return src.rows.Counts().Filtered, l.bad.keep(ctx, false) },
 	}
 	res, err := l.p.Store.TxnCommit(ctx, n)

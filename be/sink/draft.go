@@ -45,6 +45,12 @@ func (s *Sink) MayDraft(t *meta.Table) (nowFSM int64, ok bool) {
 	return s.drafts.clock.Load(), s.level.Load() >= meta.DraftLevel && t.Rewrite == nil && !paused && !s.Catalog.Decommissioned(s.id.BackendID)
 }
 
+// AwaitBegun is AwaitEarlier for a draft. It waits for the table's async groups that have begun so far.
+func (s *Sink) AwaitBegun(ctx context.Context, tableID int64, wait time.Duration) (map[int64]int64, error) {
+	r, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.AwaitEarlier, &fepb.AwaitEarlierRequest{TableId: tableID, WaitMs: wait.Milliseconds()})
+	return r.GetCommitted(), err
+}
+
 // CommitDraft writes rows that were planned on t, and asks for their commit. It fills in what d says of the
 // backend and the table. The transaction is that of the first member.
 //
@@ -84,7 +90,7 @@ func (s *Sink) askForDraft(ctx context.Context, d *txn.Draft, w *Written, wait t
 	ctx, cancel := context.WithTimeout(ctx, draftWait)
 	defer cancel()
 	r := &fepb.CommitRequest{
-		Owner: s.owner(1), Partitions: w.Partitions, LoadedRows: w.Rows, Bytes: w.Bytes, WaitVisibleMs: wait.Milliseconds(),
+		Owner: s.owner(1), Partitions: w.Partitions, LoadedRows: w.Rows, Bytes: w.Bytes, WaitVisibleMs: wait.Milliseconds(), Partial: w.partial,
 		Draft: &fepb.Draft{
 			Id: d.ID, MadeFsm: d.MadeFSM, TableId: d.TableID, TableIndex: d.TableIndex,
 			Members: d.Members, GroupId: d.GroupID[:], TimeoutMs: d.TimeoutMs, Coordinator: d.Coordinator,

@@ -31,6 +31,8 @@ type Written struct {
 	Bases []*fepb.Base
 	// Progress is set by a batch of a Routine Load.
 	Progress []byte
+	// partial says that the rows are a partial update.
+	partial bool
 	// streamed says that the rows cannot be written again.
 	streamed bool
 	// backlog becomes groupcommit.Outcome.Backlog.

@@ -152,6 +152,7 @@ func (s *Sink) Commit(ctx context.Context, tx Txn, w *Written, filtered int64, w
 	r := &fepb.CommitRequest{
 		TxnId: tx.ID, Owner: s.owner(tx.OwnerEpoch), Partitions: w.Partitions,
 		LoadedRows: w.Rows, FilteredRows: filtered, WaitVisibleMs: wait.Milliseconds(), Lost: tx.Lost, Bytes: w.Bytes, Copied: w.Copied, Bases: w.Bases,
+		Partial: w.partial,
 	}
 	if c := tx.Claim; c != nil {
 		r.Tokens, r.Repeats, r.Holders = c.Tokens, c.Repeats, c.Holders

@@ -16,7 +16,7 @@ import (
 func (s *Sink) Precommit(ctx context.Context, tx Txn, w *Written, filtered int64) error {
 	r := &fepb.CommitRequest{
 		TxnId: tx.ID, Owner: s.owner(tx.OwnerEpoch), Partitions: w.Partitions,
-		LoadedRows: w.Rows, FilteredRows: filtered, TwoPhase: true,
+		LoadedRows: w.Rows, FilteredRows: filtered, TwoPhase: true, Partial: w.partial,
 	}
 	_, err := s.decide(ctx, r, w)
 	return undecided(ctx, err, "the outcome of transaction %d is unknown", tx.ID)

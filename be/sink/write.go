@@ -256,7 +256,7 @@ func (w *write) quick() bool {
 
 // written is what the commit names, tablets in the order of their ids.
 func (w *write) written() *Written {
-	out := &Written{TableID: w.t.ID, Rows: w.rows, Bytes: w.bytes, Partitions: w.mirrored(), streamed: w.stream, backlog: w.backlog}
+	out := &Written{TableID: w.t.ID, Rows: w.rows, Bytes: w.bytes, Partitions: w.mirrored(), partial: w.partial, streamed: w.stream, backlog: w.backlog}
 	if w.mirror != nil {
 		out.backlog += w.mirror.backlog
 	}

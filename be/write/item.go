@@ -62,7 +62,7 @@ func (w *Writer) commitItem(ctx context.Context, t *meta.Table, item *bepb.LoadI
 	if item.Shares {
 		m = &member{
 			Member:  txn.Member{LoadedRows: uint32(item.Rows), FilteredRows: uint32(item.Filtered)},
-			encoded: item.Block, madeFSM: item.BeginBy - txn.DraftLifeMs, wait: w.visibleWait(item),
+			encoded: item.Block, madeFSM: item.BeginBy - txn.DraftLifeMs, wait: w.visibleWait(item), partial: partialOf(item),
 		}
 	}
 	tx, out, err := w.shareOrBegin(ctx, t, itemBegin(t, item), m)

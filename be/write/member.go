@@ -54,6 +54,11 @@ func (w *Writer) prepareMember(ctx context.Context, t *meta.Table, r *fepb.Begin
 	}
 	m.table, m.RequestID, m.TimeoutMs, m.Source = t, [16]byte(r.RequestId), r.TimeoutMs, txn.Source(r.Source)
 	var err error
+	if m.partial != nil && m.rows == nil {
+		if m.rows, err = decode(t, m.encoded); err != nil {
+			return false
+		}
+	}
 	m.rows, err = w.admitToBatch(t, m.rows, m.encoded)
 	if err != nil || m.rows == nil {
 		return err == nil
@@ -62,6 +67,9 @@ func (w *Writer) prepareMember(ctx context.Context, t *meta.Table, r *fepb.Begin
 		return false
 	}
 	m.table, err = w.Sink.Cover(ctx, t, 0, m.rows)
+	if err == nil && m.partial != nil {
+		m.rows, m.toCheck = w.newPartialUpdate(t, m.partial).mark(m.rows)
+	}
 	return err == nil
 }
 
@@ -87,21 +95,41 @@ func (w *Writer) beginAfter(ctx context.Context, r *fepb.BeginRequest, draft gro
 func (w *Writer) memberOf(ctx context.Context, n *TxnLoad, blocks *readAhead, countFiltered func() (int64, error)) *member {
 	madeFSM, ok := w.Sink.MayDraft(n.Table)
 	traits := txn.Traits{
-		Large: !n.Small, Token: n.Token.Key != 0, ChangesRows: n.Partial != nil, Temporary: n.Table.OfTemporary,
-		OwnCommit: n.TwoPhase || n.Job.Progress != nil,
+		Large: !n.Small, Token: n.Token.Key != 0, Temporary: n.Table.OfTemporary, OwnCommit: n.TwoPhase || n.Job.Progress != nil,
+		ChangesRows: n.Partial != nil && w.Sink.FeatureLevel() < meta.PartialLevel,
 	}
 	if !ok || !traits.MayShare(n.Label, n.RequestID, txn.BackendStreaming) {
 		return nil
 	}
-	rows := blocks.whole(ctx)
+	rows, filtered := memberRows(ctx, n, blocks, countFiltered)
 	if rows == nil {
 		return nil
 	}
+	return &member{
+		Member: txn.Member{LoadedRows: uint32(rows.Rows()), FilteredRows: uint32(filtered)},
+		rows:   rows, partial: n.Partial, madeFSM: madeFSM, wait: w.PublishWait,
+	}
+}
+
+// memberRows returns the rows of a load if they can join a draft, and otherwise nil.
+func memberRows(ctx context.Context, n *TxnLoad, blocks *readAhead, countFiltered func() (int64, error)) (_ *block.Block, filtered int64) {
+	if n.Partial != nil {
+		// If the load has to run alone, it may still filter new keys. So it must not reach its end, where bad rows are counted.
+		blocks.fill(ctx, 1)
+		if len(blocks.blocks) == 0 || n.Clean == nil || !n.Clean() {
+			return nil, 0
+		}
+		return blocks.blocks[0], 0
+	}
+	rows := blocks.whole(ctx)
+	if rows == nil {
+		return nil, 0
+	}
 	filtered, err := countFiltered()
 	if err != nil {
-		return nil
+		return nil, 0
 	}
-	return &member{Member: txn.Member{LoadedRows: uint32(rows.Rows()), FilteredRows: uint32(filtered)}, rows: rows, madeFSM: madeFSM, wait: w.PublishWait}
+	return rows, filtered
 }
 
 // readAhead takes a load's first blocks before its transaction begins, and hands them on in their order.
@@ -111,14 +139,19 @@ type readAhead struct {
 	err    error
 }
 
-// whole returns the rows of the load if they are one block, and otherwise nil.
-func (r *readAhead) whole(ctx context.Context) *block.Block {
-	for len(r.blocks) < 2 && r.err == nil {
+// fill reads until it has n blocks, or the load ends.
+func (r *readAhead) fill(ctx context.Context, n int) {
+	for len(r.blocks) < n && r.err == nil {
 		var b *block.Block
 		if b, r.err = r.rest(ctx); r.err == nil {
 			r.blocks = append(r.blocks, b)
 		}
 	}
+}
+
+// whole returns the rows of the load if they are one block, and otherwise nil.
+func (r *readAhead) whole(ctx context.Context) *block.Block {
+	r.fill(ctx, 2)
 	if r.failure() != nil {
 		r.blocks = nil // their write would hide the error
 	}

@@ -41,6 +41,14 @@ type partialUpdate struct {
 	remembers bool
 }
 
+func (w *Writer) newPartialUpdate(t *meta.Table, p *load.Partial) *partialUpdate {
+	u := &partialUpdate{Partial: *p, w: w, table: t, cols: t.Stored(), inserted: map[uint64]bool{}, seed: maphash.MakeSeed()}
+	u.keys = rowset.KeyColumns(u.cols)
+	u.remembers = u.Flexible && u.NewKeys == load.AppendNewKeys &&
+		slices.ContainsFunc(t.Columns, func(c meta.Column) bool { return !c.Key && !c.Nullable && c.Default == nil })
+	return u
+}
+
 // prepareRows checks the quota and size of a stream's rows and, unless p is nil, turns them into the partial update p. A partial
 // update first waits for earlier async rows, at most for wait. It stays in w.underWay until drive or the caller ends it.
 func (w *Writer) prepareRows(tx sink.Txn, t *meta.Table, p *load.Partial, wait time.Duration, rows groupcommit.Stream) groupcommit.Stream {
@@ -54,10 +62,8 @@ func (w *Writer) prepareRows(tx sink.Txn, t *meta.Table, p *load.Partial, wait t
 	if p == nil {
 		return next
 	}
-	u := &partialUpdate{Partial: *p, w: w, table: t, txnID: tx.ID, epoch: tx.TableEpoch, cols: t.Stored(), inserted: map[uint64]bool{}, seed: maphash.MakeSeed()}
-	u.keys = rowset.KeyColumns(u.cols)
-	u.remembers = u.Flexible && u.NewKeys == load.AppendNewKeys &&
-		slices.ContainsFunc(t.Columns, func(c meta.Column) bool { return !c.Key && !c.Nullable && c.Default == nil })
+	u := w.newPartialUpdate(t, p)
+	u.txnID, u.epoch = tx.ID, tx.TableEpoch
 	return func(ctx context.Context) (b *block.Block, err error) {
 		if u.versions == nil {
 			if u.versions, err = w.Sink.AwaitEarlier(ctx, tx, wait); err != nil {
@@ -66,9 +72,6 @@ func (w *Writer) prepareRows(tx sink.Txn, t *meta.Table, p *load.Partial, wait t
 		}
 		if b, err = next(ctx); err != nil {
 			return nil, err
-		}
-		if u.remembers {
-			u.borrow(b)
 		}
 		b, toCheck := u.mark(b)
 		if b, err = u.check(ctx, b, toCheck); err != nil {
@@ -80,6 +83,9 @@ func (w *Writer) prepareRows(tx sink.Txn, t *meta.Table, p *load.Partial, wait t
 
 // mark adds rowset.GivenColumn, and lists the rows whose keys must be in the table.
 func (u *partialUpdate) mark(b *block.Block) (out *block.Block, toCheck []int32) {
+	if u.remembers {
+		u.borrow(b)
+	}
 	n := len(u.cols)
 	out = block.New(append(value.Types(u.cols), rowset.GivenColumn.Type))
 	for i := range n {
@@ -183,12 +189,13 @@ func (u *partialUpdate) missingColumn(b *block.Block, row int) string {
 	return ""
 }
 
-// check filters or refuses the rows in toCheck whose keys the table lacks.
-func (u *partialUpdate) check(ctx context.Context, b *block.Block, toCheck []int32) (*block.Block, error) {
+// newKeys reports for each row whether it is in toCheck, and the table lacks its key.
+func (u *partialUpdate) newKeys(ctx context.Context, b *block.Block, toCheck []int32) ([]bool, error) {
+	isNew := make([]bool, b.Rows())
 	if len(toCheck) == 0 {
-		return b, nil
+		return isNew, nil
 	}
-	asked, isNew := b.Gather(toCheck), make([]bool, b.Rows())
+	asked := b.Gather(toCheck)
 	table, err := u.w.Sink.Cover(ctx, u.w.Tables.Catalog.Placed(ctx, u.table, 0), u.epoch, asked)
 	if err != nil {
 		return nil, err
@@ -200,6 +207,15 @@ func (u *partialUpdate) check(ctx context.Context, b *block.Block, toCheck []int
 		}
 		return err
 	})
+	return isNew, err
+}
+
+// check filters or refuses the rows in toCheck whose keys the table lacks.
+func (u *partialUpdate) check(ctx context.Context, b *block.Block, toCheck []int32) (*block.Block, error) {
+	if len(toCheck) == 0 {
+		return b, nil
+	}
+	isNew, err := u.newKeys(ctx, b, toCheck)
 	if err != nil {
 		return nil, err
 	}

@@ -13,8 +13,10 @@ import (
 	"dorisgo/internal/pace"
 	"dorisgo/internal/pulse"
 	"dorisgo/internal/retry"
+	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/value"
 )
 
 // The small loads that wait for a table at the same time become the members of one draft, and so share
@@ -35,7 +37,7 @@ const (
 
 // sharer gathers members and commits their drafts. It is safe for concurrent use.
 type sharer struct {
-	sink  *sink.Sink
+	send  sendDraft
 	pulse *pulse.Tables
 	// ctx ends when the backend stops.
 	ctx     context.Context //nolint:containedctx // a draft outlives the loads that leave it
@@ -48,11 +50,16 @@ type sharer struct {
 	lines map[lineKey]*line
 }
 
+// sendDraft writes and commits a draft of rows that were planned on t.
+type sendDraft func(ctx context.Context, t *meta.Table, d *draft) (sink.Txn, sink.Outcome, error)
+
 // lineKey is what the members of a draft were planned on.
 type lineKey struct {
 	tableID int64
 	epoch   uint64
 	schema  int32
+	// partial keeps partial updates apart: their rows have one more column, and their publish is slower.
+	partial bool
 }
 
 // line sends one draft after the other, so the size of the next draft follows the load. A lone client never waits.
@@ -76,6 +83,10 @@ type draft struct {
 	opened time.Time
 	// wait is the shortest time that a member would wait for VISIBLE.
 	wait time.Duration
+	// joined counts the members, with those that are left out later.
+	joined int
+	// updates are the members, if they are partial updates.
+	updates []*member
 
 	// done is closed when the rest is known.
 	done chan struct{}
@@ -91,15 +102,21 @@ type member struct {
 	// The rows are in rows, or else in encoded.
 	rows    *block.Block
 	encoded []byte
+	// partial is nil unless the load is a partial update. Its rows then end with rowset.GivenColumn when it joins,
+	// and toCheck are those whose keys must be in the table.
+	partial *load.Partial
+	toCheck []int32
+	// place is the member's among those of its draft, or leftOut. It is final once the draft is done.
+	place int
 	// madeFSM is a time of the FSM's clock before the load's request existed.
 	madeFSM int64
 	// wait is how long the load would wait for VISIBLE.
 	wait time.Duration
 }
 
-func newSharer(s *sink.Sink, p *pulse.Tables) *sharer {
+func newSharer(send sendDraft, p *pulse.Tables) *sharer {
 	ctx, cancel := context.WithCancel(context.Background())
-	return &sharer{sink: s, pulse: p, ctx: ctx, cancel: cancel, idle: make(chan *line), lines: map[lineKey]*line{}}
+	return &sharer{send: send, pulse: p, ctx: ctx, cancel: cancel, idle: make(chan *line), lines: map[lineKey]*line{}}
 }
 
 // run removes idle lines and workers until ctx ends, and then ends all drafts.
@@ -121,8 +138,8 @@ func (s *sharer) run(ctx context.Context) {
 // commit adds a load to a draft, and waits for the outcome or the end of ctx. Unless the transaction is
 // Committed, the load must begin one of its own.
 func (s *sharer) commit(ctx context.Context, m *member) (sink.Txn, sink.Outcome, groupcommit.FailedDraft) {
-	l := s.lineOf(m.table)
-	d, place, first := l.add(m)
+	l := s.lineOf(m)
+	d, first := l.add(m)
 	if first {
 		s.start(l)
 	}
@@ -134,18 +151,22 @@ func (s *sharer) commit(ctx context.Context, m *member) (sink.Txn, sink.Outcome,
 	case <-ctx.Done():
 		return sink.Txn{}, sink.Outcome{}, groupcommit.FailedDraft{Unanswered: true, MadeFSM: m.madeFSM}
 	}
+	if m.place == leftOut {
+		return sink.Txn{}, sink.Outcome{}, groupcommit.FailedDraft{}
+	}
 	if d.err != nil {
 		return sink.Txn{}, sink.Outcome{}, groupcommit.DraftFailure(d.err, m.madeFSM)
 	}
 	tx := d.tx
-	tx.ID += int64(place)
+	tx.ID += int64(m.place)
 	return tx, d.out, groupcommit.FailedDraft{}
 }
 
-func (s *sharer) lineOf(t *meta.Table) *line {
+func (s *sharer) lineOf(m *member) *line {
+	t := m.table
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	key := lineKey{t.ID, t.Epoch, t.SchemaVersion}
+	key := lineKey{t.ID, t.Epoch, t.SchemaVersion, m.partial != nil}
 	l := s.lines[key]
 	if l == nil {
 		l = &line{table: t, gatherer: pace.Gatherer{Enough: txn.MaxMembers, MaxWait: maxReturnWait}}
@@ -203,7 +224,7 @@ func (s *sharer) serve(l *line) {
 				s.start(l)
 			}
 		})
-		d.tx, d.out, d.err = s.sink.CommitDraft(s.ctx, d.Draft, l.table, d.rows, d.wait)
+		d.tx, d.out, d.err = s.send(s.ctx, l.table, d)
 		if d.err == nil {
 			s.pulse.AddCommit(l.table.ID, d.opened)
 		}
@@ -215,34 +236,46 @@ func (s *sharer) serve(l *line) {
 
 // add copies the rows of a member into the line's last draft. The draft is nil if the rows cannot be read.
 // If first is true, the caller must have the line served.
-func (l *line) add(m *member) (_ *draft, place int, first bool) {
+func (l *line) add(m *member) (_ *draft, first bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	d, isNew := l.open(m)
 	if ok := m.appendTo(d.rows); !ok {
-		return nil, 0, false
+		return nil, false
 	}
 	if isNew {
 		l.waiting = append(l.waiting, d)
 	}
 	d.Members, d.MadeFSM, d.wait = d.Members.Append(m.Member), min(d.MadeFSM, m.madeFSM), min(d.wait, m.wait)
+	if m.partial != nil {
+		d.updates = append(d.updates, m)
+	}
+	m.place = d.joined
+	d.joined++
 	l.gatherer.Arrive()
 	first, l.busy = !l.busy, true
-	return d, d.Members.Len() - 1, first
+	return d, first
 }
 
 // open returns the draft that has room for m, or a new one that is not in line yet. l.mu is held.
 func (l *line) open(m *member) (_ *draft, isNew bool) {
 	if n := len(l.waiting); n > 0 {
-		if d := l.waiting[n-1]; d.Members.Len() < txn.MaxMembers && d.rows.Bytes() < maxDraftBytes {
+		if d := l.waiting[n-1]; d.joined < txn.MaxMembers && d.rows.Bytes() < maxDraftBytes {
 			return d, false
 		}
 	}
 	d := &draft{Draft: txn.Draft{MadeFSM: m.madeFSM}, rows: l.spare, opened: time.Now(), wait: m.wait, done: make(chan struct{})}
 	if l.spare = nil; d.rows == nil {
-		d.rows = block.New(l.table.Types())
+		d.rows = block.New(m.types())
 	}
 	return d, true
+}
+
+func (m *member) types() []value.Type {
+	if m.rows != nil {
+		return m.rows.Types()
+	}
+	return m.table.Types()
 }
 
 // appendTo adds all rows of the member to a block, or none.
@@ -270,7 +303,7 @@ func (l *line) next() *draft {
 
 // pass ends the turn of a draft. If another draft waits, the caller must have the line served.
 func (l *line) pass(d *draft) (waiting bool) {
-	l.gatherer.Done(d.Members.Len())
+	l.gatherer.Done(d.joined)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.busy = len(l.waiting) > 0
@@ -279,7 +312,7 @@ func (l *line) pass(d *draft) (waiting bool) {
 
 // recycle keeps the block of a draft for a later one.
 func (l *line) recycle(d *draft) {
-	if d.Members.Len() > 1 || d.rows.MemSize() <= quietSpareBytes {
+	if d.joined > 1 || d.rows.MemSize() <= quietSpareBytes {
 		d.rows.Reset()
 		l.mu.Lock()
 		defer l.mu.Unlock()

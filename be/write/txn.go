@@ -40,6 +40,8 @@ type TxnLoad struct {
 	Small bool
 	// Partial is nil unless the rows are a partial update.
 	Partial *load.Partial
+	// Clean reports whether Blocks has yielded its last row, and has filtered none. Only then may a partial update share its commit.
+	Clean func() bool
 	// Written, unless it is nil, is called when the replicas have all rows. It returns the number of filtered rows
 	// for the transaction's record. Its error aborts the load.
 	Written func() (filtered int64, err error)

@@ -1,11 +1,16 @@
 package write
 
-import "sync"
+import (
+	"sync"
+	"sync/atomic"
+)
 
 // updatesUnderWay records the large values of this backend's running partial updates. No stored row shows them yet.
 type updatesUnderWay struct {
 	mu    sync.Mutex
 	loads map[int64]map[updatedRow]valueSizes // by transaction
+	// drafts counts down, so that a draft has a key in loads that no transaction has.
+	drafts atomic.Int64
 }
 
 type updatedRow struct {

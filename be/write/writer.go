@@ -65,7 +65,9 @@ func NewWriter(o Options) *Writer {
 		o.Pulse = &pulse.Tables{}
 	}
 	a := &aborter{sink: o.Sink, log: o.Logger, wake: make(chan struct{}, 1)}
-	return &Writer{Options: o, aborter: a, sharer: newSharer(o.Sink, o.Pulse), ids: autoid.Filler{Take: o.Sink.TakeIDs}}
+	w := &Writer{Options: o, aborter: a, ids: autoid.Filler{Take: o.Sink.TakeIDs}}
+	w.sharer = newSharer(w.commitDraft, o.Pulse)
+	return w
 }
 
 // Run aborts the transactions that loads leave undecided. When ctx ends, it ends the drafts and returns.

@@ -123,6 +123,7 @@ func (s *Server) commitCommand(r *fepb.CommitRequest) *meta.CommitTxn {
 		if st.SmallCommits() {
 			c.Small, c.Next = small(r), requestID(r.Next)
 		}
+		c.Partial = r.Partial && st.FeatureLevel() >= meta.PartialLevel
 	})
 	return c
 }
@@ -214,6 +215,17 @@ func (s *Server) AwaitEarlier(ctx context.Context, r *fepb.AwaitEarlierRequest) 
 	if err := s.lead(); err != nil {
 		return nil, err
 	}
-	versions, err := s.txns.AwaitEarlier(ctx, r.TxnId, time.Duration(r.WaitMs)*time.Millisecond)
+	versions, err := s.awaitEarlier(ctx, r)
 	return &fepb.AwaitEarlierReply{Committed: versions}, s.fail(err)
+}
+
+func (s *Server) awaitEarlier(ctx context.Context, r *fepb.AwaitEarlierRequest) (map[int64]int64, error) {
+	wait := time.Duration(r.WaitMs) * time.Millisecond
+	if r.TableId == 0 {
+		return s.txns.AwaitEarlier(ctx, r.TxnId, wait)
+	}
+	if _, err := s.node.ReadIndex(ctx, false); err != nil {
+		return nil, err
+	}
+	return s.txns.AwaitBegun(ctx, r.TableId, wait)
 }

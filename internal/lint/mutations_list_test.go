@@ -102,7 +102,7 @@ var mutations = []mutation{
 	{"drafts: a draft waits only briefly for a lease", "txnmgr/lease.go", `time.Now().Add(draftLeaseWait)`, `time.Time{}`, "test/sim", "TestDraftsGiveWay"},
 	{"writing-again: not after an unknown outcome", "be/write/drive.go", `doriserr.Is(err, doriserr.FewReplicas)`, `doriserr.Is(err, doriserr.FewReplicas), doriserr.Is(err, doriserr.Unknown)`, "be/write", "TestRetryRule"},
 	{"writing-again: not a stream", "be/write/drive.go", `case !o.repeatable:`, `case false:`, "be/write", "TestRetryRule"},
-	{"members: each has its own id", "be/write/share.go", `tx.ID += int64(place)`, `_ = place`, "test/sim", "TestMembersAreSeparateTransactions"},
+	{"members: each has its own id", "be/write/share.go", `tx.ID += int64(m.place)`, ``, "test/sim", "TestMembersAreSeparateTransactions"},
 	{"members: named partitions need a begin", "be/ingest/load.go", ` && l.Partitions == nil`, ``, "test/sim", "TestMembersAreSeparateTransactions"},
 	{"members: a client's label needs a begin", "meta/txn/members.go", ` && label == Member{RequestID: request, Source: source}.Label()`, ``, "test/sim", "TestMembersAreSeparateTransactions"},
 	{"drafts: a changed table refuses a draft", "meta/commit_draft.go", `table.ModIndex != d.TableIndex`, `false`, "meta", "TestARefusedDraftChangesNothing"},

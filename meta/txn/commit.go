@@ -36,6 +36,9 @@ type Commit struct {
 	// Small counts the backends that hold the rows as having published them, so that the
 	// transaction is VISIBLE as soon as it is its turn.
 	Small bool
+	// Partial marks a partial update, which passes no async group. It would keep the values that the group's
+	// rows replace, and then beat those rows.
+	Partial bool
 	// Lost says which rows of a group were acknowledged and are lost.
 	Lost   string
 	Claim  Claim
@@ -112,7 +115,7 @@ func (b *Book) Commit(r *Commit, place CommitPlacement) (*Txn, error) {
 	if len(b.Taken(t, r.Claim.Tokens, place)) > 0 {
 		return t, ErrTokensTaken
 	}
-	t, err := b.checkOrder(t, r)
+	t, err := b.checkOrder(t, r, place)
 	if err != nil {
 		return t, err
 	}

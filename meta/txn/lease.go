@@ -79,9 +79,9 @@ func (b *Book) expireLeases(wallMs int64) {
 }
 
 // Unread are the groups whose rows a reader of the table would miss: those below its
-// barrier, and those that rank before a version that it sees.
-func (b *Book) Unread(tableID, barrier int64) []*Txn {
+// barrier, and those that rank before a version that it sees. The rows of groups below truncatedEpoch are gone.
+func (b *Book) Unread(tableID, barrier int64, truncatedEpoch uint64) []*Txn {
 	return slices.DeleteFunc(b.uncommitted(tableID), func(g *Txn) bool {
-		return g.Group.Lost || g.ID >= barrier && len(g.Group.Passed) == 0
+		return g.Group.Lost || g.TableEpoch < truncatedEpoch || g.ID >= barrier && len(g.Group.Passed) == 0
 	})
 }

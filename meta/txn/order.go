@@ -66,7 +66,7 @@ func (b *Book) Awaited(tableID, barrier int64) []*Txn {
 
 // checkOrder refuses a commit into an ordered table that comes too early. The first
 // request fixes the Barrier, so that a stream of new groups starves nobody.
-func (b *Book) checkOrder(t *Txn, r *Commit) (*Txn, error) {
+func (b *Book) checkOrder(t *Txn, r *Commit, place CommitPlacement) (*Txn, error) {
 	if !r.Ordered || t.State != Prepare || t.IsLease() {
 		return t, nil
 	}
@@ -86,7 +86,11 @@ func (b *Book) checkOrder(t *Txn, r *Commit) (*Txn, error) {
 		b.replace(t, &next)
 		t = &next
 	}
-	if groups := b.Awaited(t.TableID, t.Barrier); len(groups) > 0 {
+	groups := b.Awaited(t.TableID, t.Barrier)
+	if r.Partial {
+		groups = b.Unread(t.TableID, t.Barrier, place.TruncatedEpoch(t.TableID))
+	}
+	if len(groups) > 0 {
 		return t, waitsFor(t, groups[0])
 	}
 	return t, nil

@@ -3564,9 +3564,11 @@ func (x *BeginReply) GetForgottenBefore() int64 {
 }
 
 type AwaitEarlierRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	TxnId         int64                  `protobuf:"varint,1,opt,name=txn_id,json=txnId,proto3" json:"txn_id,omitempty"`
-	WaitMs        int64                  `protobuf:"varint,2,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	TxnId  int64                  `protobuf:"varint,1,opt,name=txn_id,json=txnId,proto3" json:"txn_id,omitempty"`
+	WaitMs int64                  `protobuf:"varint,2,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
+	// Takes the place of txn_id for a draft, which waits for the groups that began before the call. From feature level 7 on.
+	TableId       int64 `protobuf:"varint,3,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3611,6 +3613,13 @@ func (x *AwaitEarlierRequest) GetTxnId() int64 {
 func (x *AwaitEarlierRequest) GetWaitMs() int64 {
 	if x != nil {
 		return x.WaitMs
+	}
+	return 0
+}
+
+func (x *AwaitEarlierRequest) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
 	}
 	return 0
 }
@@ -3925,7 +3934,9 @@ type CommitRequest struct {
 	// An encoded metapb.Progress, if the load is a batch of a Routine Load.
 	Progress []byte `protobuf:"bytes,17,opt,name=progress,proto3" json:"progress,omitempty"`
 	// Takes the place of txn_id, from feature level 5 on.
-	Draft         *Draft `protobuf:"bytes,18,opt,name=draft,proto3" json:"draft,omitempty"`
+	Draft *Draft `protobuf:"bytes,18,opt,name=draft,proto3" json:"draft,omitempty"`
+	// The rows are a partial update.
+	Partial       bool `protobuf:"varint,19,opt,name=partial,proto3" json:"partial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4091,6 +4102,13 @@ func (x *CommitRequest) GetDraft() *Draft {
 		return x.Draft
 	}
 	return nil
+}
+
+func (x *CommitRequest) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
 }
 
 // txn.Draft: rows that were written before they had a transaction.
@@ -7911,10 +7929,11 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"tableIndex\x12\x1b\n" +
 	"\tbegin_fsm\x18\x06 \x01(\x03R\bbeginFsm\x12\x1c\n" +
 	"\tcommitted\x18\a \x01(\bR\tcommitted\x12)\n" +
-	"\x10forgotten_before\x18\b \x01(\x03R\x0fforgottenBefore\"E\n" +
+	"\x10forgotten_before\x18\b \x01(\x03R\x0fforgottenBefore\"`\n" +
 	"\x13AwaitEarlierRequest\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12\x17\n" +
-	"\await_ms\x18\x02 \x01(\x03R\x06waitMs\"\x9f\x01\n" +
+	"\await_ms\x18\x02 \x01(\x03R\x06waitMs\x12\x19\n" +
+	"\btable_id\x18\x03 \x01(\x03R\atableId\"\x9f\x01\n" +
 	"\x11AwaitEarlierReply\x12L\n" +
 	"\tcommitted\x18\x01 \x03(\v2..dorisgo.fepb.AwaitEarlierReply.CommittedEntryR\tcommitted\x1a<\n" +
 	"\x0eCommittedEntry\x12\x10\n" +
@@ -7937,7 +7956,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\aversion\x18\x02 \x01(\x03R\aversion\x123\n" +
 	"\atablets\x18\x03 \x03(\v2\x19.dorisgo.fepb.TabletWriteR\atablets\x12\x18\n" +
 	"\amirrors\x18x \x01(\x03R\amirrors\x12\x14\n" +
-	"\x05quick\x18\x04 \x01(\bR\x05quick\"\x92\x05\n" +
+	"\x05quick\x18\x04 \x01(\bR\x05quick\"\xac\x05\n" +
 	"\rCommitRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x15\n" +
@@ -7962,7 +7981,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x04name\x18\x0f \x01(\v2\x1a.dorisgo.fepb.BeginRequestR\x04name\x12\x12\n" +
 	"\x04next\x18\x10 \x01(\fR\x04next\x12\x1a\n" +
 	"\bprogress\x18\x11 \x01(\fR\bprogress\x12)\n" +
-	"\x05draft\x18\x12 \x01(\v2\x13.dorisgo.fepb.DraftR\x05draft\"\xe4\x01\n" +
+	"\x05draft\x18\x12 \x01(\v2\x13.dorisgo.fepb.DraftR\x05draft\x12\x18\n" +
+	"\apartial\x18\x13 \x01(\bR\apartial\"\xe4\x01\n" +
 	"\x05Draft\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x19\n" +
 	"\bmade_fsm\x18\x02 \x01(\x03R\amadeFsm\x12\x19\n" +

@@ -5963,7 +5963,9 @@ type CommitTxn struct {
 	Next     []byte    `protobuf:"bytes,14,opt,name=next,proto3" json:"next,omitempty"`
 	Progress *Progress `protobuf:"bytes,15,opt,name=progress,proto3" json:"progress,omitempty"`
 	// From feature level 5 on.
-	Draft         *Draft `protobuf:"bytes,16,opt,name=draft,proto3" json:"draft,omitempty"`
+	Draft *Draft `protobuf:"bytes,16,opt,name=draft,proto3" json:"draft,omitempty"`
+	// From feature level 7 on.
+	Partial       bool `protobuf:"varint,17,opt,name=partial,proto3" json:"partial,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6136,6 +6138,13 @@ func (x *CommitTxn) GetDraft() *Draft {
 		return x.Draft
 	}
 	return nil
+}
+
+func (x *CommitTxn) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
 }
 
 // txn.Draft.
@@ -7748,7 +7757,7 @@ const file_metapb_command_proto_rawDesc = "" +
 	" \x01(\tR\vcoordinator\x12'\n" +
 	"\x04uses\x18( \x03(\v2\x13.dorisgo.metapb.UseR\x04uses\x12\x18\n" +
 	"\abarrier\x18) \x01(\x03R\abarrier\x12-\n" +
-	"\x12witness_boot_epoch\x18\xa0\x01 \x01(\x04R\x10witnessBootEpoch\"\xd5\x05\n" +
+	"\x12witness_boot_epoch\x18\xa0\x01 \x01(\x04R\x10witnessBootEpoch\"\xef\x05\n" +
 	"\tCommitTxn\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12+\n" +
 	"\x05owner\x18\x02 \x01(\v2\x15.dorisgo.metapb.OwnerR\x05owner\x12?\n" +
@@ -7774,7 +7783,8 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x04name\x18\r \x01(\v2\x16.dorisgo.metapb.NamingR\x04name\x12\x12\n" +
 	"\x04next\x18\x0e \x01(\fR\x04next\x124\n" +
 	"\bprogress\x18\x0f \x01(\v2\x18.dorisgo.metapb.ProgressR\bprogress\x12+\n" +
-	"\x05draft\x18\x10 \x01(\v2\x15.dorisgo.metapb.DraftR\x05draft\"\xe4\x01\n" +
+	"\x05draft\x18\x10 \x01(\v2\x15.dorisgo.metapb.DraftR\x05draft\x12\x18\n" +
+	"\apartial\x18\x11 \x01(\bR\apartial\"\xe4\x01\n" +
 	"\x05Draft\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x19\n" +
 	"\bmade_fsm\x18\x02 \x01(\x03R\amadeFsm\x12\x19\n" +

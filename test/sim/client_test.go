@@ -237,6 +237,9 @@ func (cl *client) insert(l *load) (visible bool, err error) {
 	if l.token {
 		comment = fmt.Sprintf("/* group_commit_token='load-%d' */ ", l.id)
 	}
+	if l.newKeys != "" {
+		comment += fmt.Sprintf("/*+ SET_VAR(enable_unique_key_partial_update = true, partial_update_new_key_behavior = '%s') */ ", l.newKeys)
+	}
 	target := l.table()
 	if l.label != "" {
 		target += " WITH LABEL " + l.label

@@ -60,7 +60,7 @@
 // # Features
 //
 // A seed also draws the features of two more tables from the list in features_test.go: table models,
-// partitions, retention, cooling, quotas, deletes, overwrites, restores, schema changes, remote write and small direct writes.
+// partitions, retention, cooling, quotas, deletes, partial updates, overwrites, restores, schema changes, remote write and small direct writes.
 // One model (model_test.go) says which of their rows must be there, and which may be gone. The test prints how often each feature has acted.
 // A new feature is an entry in that list, and a name in TestEveryFeatureActs:
 //

@@ -94,7 +94,7 @@ func TestEveryFeatureActs(t *testing.T) {
 	s.features = [][]string{
 		{"automatic partitions", "ttl", "storage policy", "deletion of objects", "compaction of cold files", "DELETE", "light schema change"},
 		{"aggregate key", "sets", "few keys", "automatic partitions", "bound in bytes", "repeated keys", "remote write", "erasure of metrics"},
-		{"unique key", "dynamic partitions", "bound in bytes", "delete sign", "INSERT OVERWRITE", "rewriting schema change", "REPLACE WITH TABLE"},
+		{"unique key", "dynamic partitions", "bound in bytes", "delete sign", "partial updates", "INSERT OVERWRITE", "rewriting schema change", "REPLACE WITH TABLE"},
 		{"automatic partitions", "retention by count", "storage policy", "quota of data", "quota of replicas", "TRUNCATE", "recycle bin"},
 		{"automatic partitions", "bound in bytes", "rare loads", "growing overwrite", "RESTORE", "RECOVER PARTITION", "small direct writes"},
 	}

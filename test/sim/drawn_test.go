@@ -14,6 +14,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
+	"dorisgo/value"
 )
 
 // drawnTable is a table with the features that a seed has drawn. It has a database of the same name, which only its metrics share.
@@ -41,6 +42,8 @@ type drawnTable struct {
 	// prepare, unless it is nil, runs in the empty database. archive is the load that it has saved.
 	prepare func(admin *client)
 	archive *change
+	// markers are the clients of partial updates that are free. The mutex guards them.
+	markers []*client
 	// metrics is nil without remote write.
 	metrics *metricTables
 	// devices is nil without small direct writes.
@@ -250,6 +253,9 @@ func decodeDrawn(b *block.Block, i int) storedRow {
 	number := func(column int) int64 { return b.Col(column).Int64(i) }
 	r := storedRow{written: written{key{day(number(0)), number(1)}, number(3)}, part: number(2), count: number(4)}
 	r.damaged = string(b.Col(5).Raw(i)) != pad(r.written, r.part)
+	if b.NumCols() > 7 && b.Col(6).Kind() == value.Double {
+		r.mark = int64(b.Col(6).Float64(i))
+	}
 	if b.NumCols() > 7 && b.Col(6).Type().IsSet() {
 		r.ids, r.sketch = string(b.Col(6).Raw(i)), string(b.Col(7).Raw(i))
 	}

@@ -115,6 +115,7 @@ var features = []*feature{
 		}
 		a.table.load(ctx, a.client, l, &change{what: a.feature, erases: among(keys)})
 	}},
+	{name: "partial updates", percent: 70, needs: []string{"unique key"}, every: 2 * time.Second, define: defineMarks, act: markKeys, trace: `$name +partial updates have shared`},
 	{name: "TRUNCATE", percent: 25, every: 20 * time.Second, act: func(_ context.Context, a actor) {
 		_, clause, chosen := a.somePartition()
 		a.erase(chosen, "TRUNCATE TABLE $table %s", clause)

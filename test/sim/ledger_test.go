@@ -45,6 +45,8 @@ type load struct {
 	// data, unless it is nil, are the rows for that table, with these columns.
 	columns string
 	data    [][]any
+	// newKeys, unless it is empty, makes the load a partial update. It is APPEND or ERROR.
+	newKeys string
 	// lost is set by a scenario that has destroyed each copy of an acknowledged load, and
 	// truncated by one that has emptied the table after its answer.
 	lost, truncated bool

@@ -40,6 +40,8 @@ const (
 type change struct {
 	what   string
 	writes []key
+	// marks are the keys whose column mark a partial update sets to the change's id.
+	marks []key
 	// erases chooses among the keys that other changes have written. It may be nil.
 	erases func(key) bool
 	// copies, unless it is 0, is the id of the change whose rows a RESTORE or RECOVER brings back. Retention
@@ -280,6 +282,8 @@ type storedRow struct {
 	// part numbers the rows of a key. Each write has a count of 1, which an AGGREGATE KEY table adds up.
 	part, count int64
 	damaged     bool
+	// mark is the id of the partial update that has changed the row last, or 0.
+	mark int64
 	// ids and sketch are empty unless the table has sets.
 	ids, sketch string
 }
@@ -355,6 +359,7 @@ func (m *model) check(rows []storedRow, today day) (wrong []string, demanded int
 	}
 	if m.merges {
 		m.checkMerged(rows, today, report)
+		m.checkMarks(rows, report)
 	}
 	return wrong, demanded
 }

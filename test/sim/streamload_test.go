@@ -28,6 +28,9 @@ func (cl *client) streamLoad(l *load) (visible bool, err error) {
 	if l.columns != "" {
 		headers["columns"] = l.columns
 	}
+	if l.newKeys != "" {
+		headers["partial_columns"], headers["partial_update_new_key_behavior"] = "true", l.newKeys
+	}
 	maps.Copy(headers, l.headers)
 	if l.secondPhase > 0 {
 		headers["two_phase_commit"] = "true"
