@@ -302,6 +302,7 @@ func (n *Node) wire(members *member.Members) {
 	n.steps = newSteps(n.doris.logWrites)
 	n.txns = txnmgr.New(txnmgr.Config{
 		Node: n.Raft, Orders: n.Backends, Seal: n.Backends.Seal, Zone: cfg.Site.GetZone(), Memory: cmp.Or(cfg.TxnMemory, machine.Memory()/4), Logger: n.log, Observe: n.steps.observe,
+		ProposeAndBegin: n.Raft.ProposeAndBegin,
 	})
 	hours := cfg.CheckHours
 	if hours == nil {

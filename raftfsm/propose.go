@@ -23,6 +23,12 @@ import (
 //
 // The Result's index is what a reader on another FE waits for.
 func (n *Node) Propose(ctx context.Context, c meta.Command) (meta.Result, error) {
+	return n.ProposeAndBegin(ctx, c, nil)
+}
+
+// ProposeAndBegin is Propose, and puts next right behind c in a shared entry. Each is decided by itself. Only
+// the state shows what became of next, which is left out if it is nil, or if c needs an entry of its own.
+func (n *Node) ProposeAndBegin(ctx context.Context, c meta.Command, next *meta.BeginTxn) (meta.Result, error) {
 	if err := ctx.Err(); err != nil {
 		return meta.Result{}, doriserr.Wrap(doriserr.KindOf(err), err, "%s was not proposed", meta.CommandName(c))
 	}
@@ -68,7 +74,7 @@ func (n *Node) Propose(ctx context.Context, c meta.Command) (meta.Result, error)
 	}
 	p := &proposal{command: c, data: data, gaveUp: ctx.Done(), decided: make(chan answer, 1)}
 	if shares {
-		n.shared.add(p)
+		n.share(p, next, level)
 	} else {
 		go n.submitAlone(ctx, p)
 	}
@@ -92,6 +98,18 @@ type proposal struct {
 	// gaveUp is closed when nobody waits for it any more.
 	gaveUp  <-chan struct{}
 	decided chan answer // has room for the answer
+}
+
+// share queues p for a shared entry, followed by next unless that is nil.
+func (n *Node) share(p *proposal, next *meta.BeginTxn, level uint32) {
+	if next != nil {
+		meta.Stamp(next, time.Now().UnixMilli())
+		if data, err := meta.EncodeCommand(next, level); err == nil { // else its own proposal gets the error
+			n.shared.add(p, &proposal{command: next, data: data, gaveUp: p.gaveUp, decided: make(chan answer, 1)})
+			return
+		}
+	}
+	n.shared.add(p)
 }
 
 // submitAlone gives a proposal an entry of its own. A change that statements must see first waits until all catalog leases have ended.

@@ -25,10 +25,13 @@ func newSharedEntries() *sharedEntries {
 	return &sharedEntries{wake: make(chan struct{}, 1), gatherer: pace.Gatherer{Enough: enoughCommands}}
 }
 
-func (s *sharedEntries) add(p *proposal) {
+// add queues the proposals of one caller, which stay next to each other.
+func (s *sharedEntries) add(proposals ...*proposal) {
 	s.mu.Lock()
-	s.waiting = append(s.waiting, p)
-	s.gatherer.Arrive()
+	for _, p := range proposals {
+		s.waiting = append(s.waiting, p)
+		s.gatherer.Arrive()
+	}
 	s.mu.Unlock()
 	select {
 	case s.wake <- struct{}{}:

@@ -68,3 +68,32 @@ func TestSharedEntriesAreBounded(t *testing.T) {
 		}
 	}
 }
+
+// A begin follows a command in its entry, whatever becomes of that command. It gets no entry of its own.
+func TestABeginSharesAnEntry(t *testing.T) {
+	for level, want := range map[uint32]int{2: 1, 3: 2} {
+		synctest.Test(t, func(t *testing.T) {
+			log := raft.NewInmemStore()
+			g := newGroup(t, 1, func(c *Config) {
+				c.FeatureLevel = level
+				c.Memory = &Memory{Log: log, Snapshots: raft.NewInmemSnapshotStore()}
+			})
+			defer g.close(t)
+			time.Sleep(time.Second)
+			n, before := g.nodes[0], g.nodes[0].LastIndex()
+			_, err := n.ProposeAndBegin(t.Context(), &meta.AbortTxn{TxnID: 7}, &meta.BeginTxn{Label: "next"})
+			if err == nil || !strings.Contains(err.Error(), "[7] not found") {
+				t.Errorf("level %d: the abort got %v", level, err)
+			}
+			synctest.Wait()
+			var entry raft.Log
+			if err := log.GetLog(before+1, &entry); err != nil {
+				t.Fatal(err)
+			}
+			commands, err := meta.DecodeEntry(entry.Data)
+			if len(commands) != want || n.LastIndex() != before+1 || meta.CommandName(commands[0]) != "abort_txn" {
+				t.Errorf("level %d: %d entries, and the first has %v, %v", level, n.LastIndex()-before, commands, err)
+			}
+		})
+	}
+}

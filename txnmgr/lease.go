@@ -26,7 +26,11 @@ const (
 
 // waiter is a place in the line of those whom a lease keeps out. The log knows only who has
 // a lease: a new leader's line forms as they ask again, and one who gives up leaves no trace.
-type waiter struct{ uses []txn.Use }
+type waiter struct {
+	uses []txn.Use
+	// begin is nil unless the waiter wants a lease. Nobody changes it.
+	begin *meta.BeginTxn
+}
 
 // BeginLease begins a lease after those who asked before, or renews the lease that the request
 // began. It waits up to timeout in all for earlier async groups. The state must show all
@@ -36,7 +40,7 @@ func (m *Manager) BeginLease(ctx context.Context, c *meta.BeginTxn, timeout time
 	var t *txn.Txn
 	m.cfg.Node.View(func(s *meta.State) { t, c.Barrier = s.TxnByRequest(c.RequestID), s.NextTxnID() })
 	if t != nil {
-		if t.TimeoutMs > maxLeaseTime.Milliseconds() && m.behindOthers(&waiter{t.Uses}) {
+		if t.TimeoutMs > maxLeaseTime.Milliseconds() && m.behindOthers(&waiter{uses: t.Uses}) {
 			return meta.Result{}, doriserr.New(doriserr.ExceededLimit, "the statement has held its table for more than %s while other writers wait: change fewer rows at a time", maxLeaseTime)
 		}
 		return m.ProposeTimed(ctx, c)
@@ -48,7 +52,7 @@ func (m *Manager) BeginLease(ctx context.Context, c *meta.BeginTxn, timeout time
 			return meta.Result{}, err
 		}
 		timeout = max(timeout-time.Since(start), min(timeout, lastSealPause))
-		if res, err := m.proposeInLine(ctx, c, c.Uses, c.RequestID, ended, time.Time{}); !doriserr.Is(err, doriserr.Blocked) {
+		if res, err := m.proposeInLine(ctx, c, &waiter{uses: c.Uses, begin: new(*c)}, ended, time.Time{}); !doriserr.Is(err, doriserr.Blocked) {
 			return res, err
 		}
 	}
@@ -104,12 +108,12 @@ func (m *Manager) Abort(ctx context.Context, c *meta.AbortTxn) error {
 // precede it. Their lifetimes bound the wait, or the commit by a witness.
 func (m *Manager) proposeInOrder(ctx context.Context, c meta.Command, ended <-chan struct{}) (meta.Result, error) {
 	for {
-		res, err := m.cfg.Node.Propose(ctx, c)
+		res, err := m.proposeAndHandOver(ctx, c)
 		if commit, ok := c.(*meta.CommitTxn); ok && commit.Draft != nil && errors.Is(err, txn.ErrLeaseHeld) {
 			return m.proposeDraftInLine(ctx, commit, ended)
 		}
 		if errors.Is(err, txn.ErrLeaseHeld) {
-			res, err = m.proposeInLine(ctx, c, res.Txn.Tables(), [16]byte{}, ended, time.Time{})
+			res, err = m.proposeInLine(ctx, c, &waiter{uses: res.Txn.Tables()}, ended, time.Time{})
 		}
 		if !doriserr.Is(err, doriserr.Blocked) || res.Txn == nil || res.Txn.Barrier == 0 {
 			return res, err
@@ -140,13 +144,12 @@ func awaitedBy(s *meta.State, c meta.Command, t *txn.Txn) ([]*txn.Txn, []txn.Use
 // proposeDraftInLine refuses a draft that would wait long for a lease. Its loads then begin transactions,
 // which their clients can look up and cancel.
 func (m *Manager) proposeDraftInLine(ctx context.Context, c *meta.CommitTxn, ended <-chan struct{}) (meta.Result, error) {
-	return m.proposeInLine(ctx, c, []txn.Use{{TableID: c.Draft.TableID}}, [16]byte{}, ended, time.Now().Add(draftLeaseWait))
+	return m.proposeInLine(ctx, c, &waiter{uses: []txn.Use{{TableID: c.Draft.TableID}}}, ended, time.Now().Add(draftLeaseWait))
 }
 
-// proposeInLine proposes c once no lease and no earlier waiter clashes with uses. request is
-// that of a begin, which must not wait for the lease that another attempt of it got. The wait ends at until, unless that is zero.
-func (m *Manager) proposeInLine(ctx context.Context, c meta.Command, uses []txn.Use, request [16]byte, ended <-chan struct{}, until time.Time) (meta.Result, error) {
-	w := &waiter{uses}
+// proposeInLine proposes c once no lease and no earlier waiter clashes with w. The wait ends at until, unless that is
+// zero. That of a begin also ends if its request gets the lease otherwise: by a handover, or by another attempt.
+func (m *Manager) proposeInLine(ctx context.Context, c meta.Command, w *waiter, ended <-chan struct{}, until time.Time) (meta.Result, error) {
 	m.mu.Lock()
 	m.line = append(m.line, w)
 	m.mu.Unlock()
@@ -161,15 +164,75 @@ func (m *Manager) proposeInLine(ctx context.Context, c meta.Command, uses []txn.
 		}
 		moved := m.nextChange()
 		due := !m.behindOthers(w)
-		m.cfg.Node.View(func(s *meta.State) { due = due && !s.LeaseHeld(uses) || s.TxnByRequest(request) != nil })
-		if !due {
-			if err := pause(ctx, ended, moved, late); err != nil {
+		var begun meta.Result
+		m.cfg.Node.View(func(s *meta.State) {
+			due = due && !s.LeaseHeld(w.uses)
+			if w.begin != nil {
+				begun = meta.Result{Txn: s.TxnByRequest(w.begin.RequestID), Index: s.Index()}
+			}
+		})
+		if t := begun.Txn; t != nil && t.State == txn.Prepare {
+			begun.ID = t.ID
+			return begun, nil
+		}
+		if due || begun.Txn != nil {
+			if res, err := m.ProposeTimed(ctx, c); !errors.Is(err, txn.ErrLeaseHeld) {
+				return res, err
+			}
+			continue
+		}
+		if w.begin != nil { // a handover does not wait for a tick
+			if err := m.advance(ctx, 0); err != nil {
 				return meta.Result{}, err
 			}
-		} else if res, err := m.ProposeTimed(ctx, c); !errors.Is(err, txn.ErrLeaseHeld) {
-			return res, err
+		}
+		if err := pause(ctx, ended, moved, late); err != nil {
+			return meta.Result{}, err
 		}
 	}
+}
+
+// proposeAndHandOver proposes c. If that is the commit of a lease, the begin that waits for it goes into the same entry
+// of the log, so the tables pass to the next lease without a round trip. A begin that is refused there waits on.
+func (m *Manager) proposeAndHandOver(ctx context.Context, c meta.Command) (meta.Result, error) {
+	next := m.successor(c)
+	if next == nil {
+		return m.cfg.Node.Propose(ctx, c)
+	}
+	defer m.move()
+	return m.cfg.ProposeAndBegin(ctx, c, next)
+}
+
+// successor returns the begin whose turn it is once c has ended a lease, or nil.
+func (m *Manager) successor(c meta.Command) *meta.BeginTxn {
+	commit, ok := c.(*meta.CommitTxn)
+	if !ok || commit.Draft != nil || m.cfg.ProposeAndBegin == nil {
+		return nil
+	}
+	var t *txn.Txn
+	m.cfg.Node.View(func(s *meta.State) { t = s.Txn(commit.TxnID) })
+	if t == nil || !t.IsLease() || t.State != txn.Prepare {
+		return nil
+	}
+	// A lease counts from the FSM's clock, and would be short by what that is behind.
+	if behind, _ := m.clock.passed(); behind >= 2*m.cfg.Tick {
+		return nil
+	}
+	w := m.firstClashing(t.Uses)
+	if w == nil || w.begin == nil || m.behindOthers(w) {
+		return nil
+	}
+	return new(*w.begin)
+}
+
+// firstClashing returns the first waiter that clashes with uses, or nil.
+func (m *Manager) firstClashing(uses []txn.Use) *waiter {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if i := slices.IndexFunc(m.line, func(w *waiter) bool { return txn.Clash(w.uses, uses) }); i >= 0 {
+		return m.line[i]
+	}
+	return nil
 }
 
 // behindOthers reports whether w clashes with a waiter before it; with any, if it is not in line.

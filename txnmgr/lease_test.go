@@ -3,10 +3,12 @@ package txnmgr
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
@@ -55,6 +57,58 @@ func TestACommitWaitsForEarlierGroups(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The first waiter's lease begins with the commit before it, and counts from about then.
+func TestACommitHandsOverItsLease(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 1)
+		table, m := c.table("t1"), c.manager()
+		var handedTo []string
+		m.cfg.ProposeAndBegin = func(ctx context.Context, commit meta.Command, next *meta.BeginTxn) (meta.Result, error) {
+			handedTo = append(handedTo, next.Label)
+			defer func() { _, _ = c.apply(next) }() // only the state shows the outcome
+			return c.Propose(ctx, commit)
+		}
+		defer lead(m, 1)()
+		leases := make(chan *txn.Txn, 3)
+		for _, label := range []string{"a", "b", "c"} {
+			go func() {
+				res, err := m.BeginLease(t.Context(), &meta.BeginTxn{
+					RequestID: [16]byte{label[0]}, DBID: table.DBID, TableID: table.ID, Label: label, TimeoutMs: 5000,
+					Uses: []txn.Use{{TableID: table.ID, SchemaVersion: 1, Read: true}},
+				}, time.Minute)
+				if err != nil {
+					t.Error(err)
+				}
+				leases <- res.Txn
+			}()
+			synctest.Wait()
+		}
+		c.mu.Lock()
+		c.refuse = func(command meta.Command) error {
+			if begin, ok := command.(*meta.BeginTxn); ok {
+				t.Errorf("the lease %s takes an entry of its own", begin.Label)
+			}
+			return nil
+		}
+		c.mu.Unlock()
+		for range 3 {
+			held := <-leases
+			time.Sleep(3500 * time.Millisecond)
+			_, err := m.Commit(t.Context(), &meta.CommitTxn{TxnID: held.ID, Bases: []txn.Base{{Version: 9}}}, time.Minute)
+			synctest.Wait()
+			if !doriserr.Is(err, doriserr.Conflict) || len(leases) > 0 {
+				t.Errorf("a wrong commit of %s gives %v, and begins %d leases", held.Label, err, len(leases))
+			}
+			if _, err := m.Commit(t.Context(), &meta.CommitTxn{TxnID: held.ID}, time.Minute); err != nil {
+				t.Errorf("the commit of %s gives %v", held.Label, err)
+			}
+		}
+		if got := strings.Join(handedTo, ""); got != "bbcc" {
+			t.Errorf("the commits came with the begins %q", got)
+		}
+	})
 }
 
 // TestTablesBecomeVisibleTogether: an order has one table of a transaction. The other one

@@ -31,6 +31,8 @@ type Orders interface {
 type Config struct {
 	Node   Node
 	Orders Orders
+	// ProposeAndBegin is that of raftfsm.Node. If it is nil, each lease begins with an entry of its own.
+	ProposeAndBegin func(ctx context.Context, c meta.Command, next *meta.BeginTxn) (meta.Result, error)
 	// Seal asks a BE to commit groups early. If it is nil or fails, they take their time.
 	Seal   func(ctx context.Context, be *meta.Backend, r *bepb.SealRequest) error
 	Logger *slog.Logger

@@ -60,7 +60,7 @@ func newLeaseWorld(t *testing.T) *leaseWorld {
 		return &bepb.LoadReply{Written: b}, err
 	}
 	log := slog.New(slog.DiscardHandler)
-	w.txns = txnmgr.New(txnmgr.Config{Node: w, Orders: w, Logger: log})
+	w.txns = txnmgr.New(txnmgr.Config{Node: w, Orders: w, ProposeAndBegin: w.proposeAndBegin, Logger: log})
 	w.leader = ferpc.New(ferpc.Config{Node: w, Txns: w.txns, Logger: log})
 	w.server = newDispatcher(w)
 	w.server.Leader = func() peer.Caller { return w }
@@ -80,6 +80,11 @@ func (w *leaseWorld) do(c meta.Command) meta.Result {
 }
 
 func (w *leaseWorld) Propose(ctx context.Context, c meta.Command) (meta.Result, error) {
+	return w.Change(ctx, c)
+}
+
+func (w *leaseWorld) proposeAndBegin(ctx context.Context, c meta.Command, next *meta.BeginTxn) (meta.Result, error) {
+	defer func() { _, _ = w.Change(ctx, next) }() // only the state shows the outcome
 	return w.Change(ctx, c)
 }
 

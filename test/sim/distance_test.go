@@ -93,9 +93,9 @@ func TestTripsBetweenZones(t *testing.T) {
 	})
 }
 
-// Each frontend gets one lease in each round, so an UPDATE waits for three leases of three to five trips, and not for six.
+// Each frontend gets one lease in each round, so an UPDATE waits for three leases of two or three trips, and not for six.
 func TestUpdatesFromAllZonesTakeTurns(t *testing.T) {
-	const clients, updates, mostTrips = 32, 8, 17
+	const clients, updates, mostTrips = 32, 8, 12
 	s := distant
 	s.commitTimeout = 5 * time.Millisecond
 	simulate(t, s, func(c *cluster) {
