@@ -48,11 +48,13 @@ const (
 	firstPiece = 16 << 10
 	// directTries is how many backends are offered a small body.
 	directTries = 3
+	// tinyTurn is how long one backend gets all bodies of at most firstPiece bytes.
+	tinyTurn = 5 * time.Millisecond
 )
 
 // passDirect has the backends take turns: only the body says which tables a request is for.
 func (n *Node) passDirect(ctx context.Context, h *bepb.DirectHead, body io.Reader) (*bepb.DirectReply, error) {
-	be, err := n.directBackend(ctx)
+	be, err := n.backendFor(ctx, h.Length)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +64,11 @@ func (n *Node) passDirect(ctx context.Context, h *bepb.DirectHead, body io.Reade
 	if h.Length > directPiece {
 		return n.streamDirect(ctx, be, h, body)
 	}
-	start := buffer.Get(firstPiece)
+	size := firstPiece
+	if h.Length >= 0 {
+		size = min(size, int(h.Length)+1)
+	}
+	start := buffer.Get(size)
 	defer start.Release()
 	whole, err := readSmall(start, body)
 	if err != nil {
@@ -78,6 +84,28 @@ func (n *Node) passDirect(ctx context.Context, h *bepb.DirectHead, body io.Reade
 		}
 	}
 	return reply, err
+}
+
+// backendTurn is a backend that gets the tiny bodies until some time.
+type backendTurn struct {
+	be    *meta.Backend
+	until time.Time
+}
+
+// backendFor chooses the backend for a body of some length. Tiny bodies that arrive together go to the same one, where they
+// can share a load. If each went to the next backend, a large cluster would share none.
+func (n *Node) backendFor(ctx context.Context, length int64) (*meta.Backend, error) {
+	if length < 0 || length > firstPiece {
+		return n.directBackend(ctx)
+	}
+	if turn := n.tinyWrites.Load(); turn != nil && time.Now().Before(turn.until) {
+		return turn.be, nil
+	}
+	be, err := n.directBackend(ctx)
+	if err == nil {
+		n.tinyWrites.Store(&backendTurn{be, time.Now().Add(tinyTurn)})
+	}
+	return be, err
 }
 
 func (n *Node) directBackend(ctx context.Context) (*meta.Backend, error) {

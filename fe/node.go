@@ -144,6 +144,7 @@ type Node struct {
 	doris        *dorisMetrics
 	autoTables   *autotable.Maker
 	refusals     *direct.Refusals
+	tinyWrites   atomic.Pointer[backendTurn]
 	capacity     *capacity.Guard
 	checker      *tabletsched.Checker
 	partitions   *partitions.Maker

@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/prometheus/prompb"
 
 	"dorisgo/block"
+	"dorisgo/rpc/peer"
 )
 
 // deviceTable takes bursts of small direct writes, which share loads and are forwarded. It is in the database d, where
@@ -170,6 +171,38 @@ func TestEachProtocolSharesLoads(t *testing.T) {
 			if rows := c.commitsOf(p.table).rows; loads > requests/3 || rows != 2+requests {
 				c.problem("%s: %d requests took %d loads, and the table has %d rows", p.path, requests, loads, rows)
 			}
+		}
+	})
+}
+
+// The requests of a burst meet on one backend, and the backends take turns.
+func TestAFrontendKeepsABurstTogether(t *testing.T) {
+	simulate(t, automatic, func(c *cluster) {
+		c.createMeasurement("m", "DUPLICATE")
+		cl := c.client()
+		for range c.be { // a burst does not wait for a connection
+			time.Sleep(time.Second)
+			cl.mustSendLines(c.fe[0], "m n=0i")
+		}
+		var mu sync.Mutex
+		served := map[*node]bool{}
+		c.whenever(event{kind: reply, name: peer.DirectService}, func(o *op) {
+			mu.Lock()
+			defer mu.Unlock()
+			served[o.node] = true
+		})
+		for bursts := 1; bursts <= len(c.be); bursts++ {
+			time.Sleep(time.Second)
+			var senders sync.WaitGroup
+			for range 6 {
+				senders.Go(func() { cl.mustSendLines(c.fe[0], "m n=1i") })
+			}
+			senders.Wait()
+			mu.Lock()
+			if len(served) != bursts {
+				c.problem("%d bursts have reached %d backends", bursts, len(served))
+			}
+			mu.Unlock()
 		}
 	})
 }
