@@ -165,7 +165,7 @@ func (p profiles) want(rows []string, more ...string) {
 
 func TestPartialUpdatesShareDrafts(t *testing.T) {
 	s := looping
-	s.oldLevel = meta.PartialLevel - 1
+	s.oldLevel, s.beKeys = meta.PartialLevel-1, []string{"max_row_bytes=1048576"}
 	simulate(t, s, func(c *cluster) {
 		s := c.squad(6)
 		early := s.createProfiles("early", "BIGINT", "")
@@ -173,7 +173,7 @@ func TestPartialUpdatesShareDrafts(t *testing.T) {
 			c.problem("12 partial updates took %d versions below their feature level", versions)
 		}
 		c.finishUpgrade()
-		for _, scenario := range []func(*squad){updateOneKey, missAKey, filterAKey, followAsyncRows} {
+		for _, scenario := range []func(*squad){updateOneKey, missAKey, filterAKey, outgrowARow, followAsyncRows} {
 			scenario(s)
 		}
 	})
@@ -246,6 +246,19 @@ func filterAKey(s *squad) {
 	p.want([]string{"5 1 0", "5 0 0", "5 0 0", ""})
 }
 
+// Two members fit into a row alone, but not together.
+func outgrowARow(s *squad) {
+	p := s.createProfiles("large", "BIGINT", "")
+	s.pilot.mustExec("ALTER TABLE d.large ADD COLUMN (x STRING, y STRING)")
+	large := strconv.Quote(strings.Repeat("v", 600<<10))
+	f := p.launch([]string{"k=1 x=" + large, "k=1 y=" + large, "k=1 a=1"})
+	f.wantVersions(1)
+	if f.errs[0] != nil || !strings.Contains(describe(f.errs[1]), "max_row_bytes") || f.errs[2] != nil {
+		f.problem("the errors are %v", f.errs)
+	}
+	p.want([]string{"5 1 0 NULL"}, "y")
+}
+
 // A draft builds on the acknowledged rows, although in a table with a sequence column no commit waits for them.
 func followAsyncRows(s *squad) {
 	for i, properties := range []string{"", bySequence} {
@@ -259,4 +272,34 @@ func followAsyncRows(s *squad) {
 		time.Sleep(4 * time.Second)
 		p.want([]string{"6 2 1"})
 	}
+}
+
+// An async load is acknowledged while a partial update runs, and its only WAL goes down. The update must not bring the old values back.
+func TestAPartialUpdateWaitsForALaterGroup(t *testing.T) {
+	simulate(t, oneCopy, func(c *cluster) {
+		s := c.squad(1)
+		p := s.createProfiles("passed", "BIGINT", "")
+		writeWhole := func(b int) (origin *node) {
+			logged := c.before(1, event{kind: walSync}, func(*op) {})
+			s.pilot.mustSend(&load{mode: async, into: p.name, columns: "k, seq, a, b", data: [][]any{{1, 5, 0, b}}})
+			return logged.wait().node
+		}
+		origin := writeWhole(1)
+		update := p.update("k=1 a=2")
+		update.stream, update.lasts, update.at = true, time.Second, c.otherBackend(origin)
+		var sent sync.WaitGroup
+		sent.Go(func() {
+			if err := s.clients[0].send(&update); !refused(err) || !strings.Contains(err.Error(), "that backend is down") {
+				c.problem("the update is %s", describe(err))
+			}
+		})
+		time.Sleep(update.lasts / 2)
+		writeWhole(3).kill()
+		sent.Wait()
+		c.heal()
+		c.until(time.Minute, "the group is replayed", func() bool {
+			row, _ := s.pilot.query("SELECT b FROM d.passed WHERE k = 1")
+			return row["b"] == "3"
+		})
+	})
 }
