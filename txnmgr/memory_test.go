@@ -126,7 +126,8 @@ func TestCommitsFitIntoMemory(t *testing.T) {
 							next, commit := time.Now().Add(pause), oneRow(table, rng)
 							commit.Owner = txn.Owner{BackendID: commit.Partitions[0].Tablets[0].Backends[0], BootEpoch: 1, OwnerEpoch: 1}
 							release := kind.prepare(c, table, commit, rng)
-							if out, err := c.m.Commit(t.Context(), commit, time.Minute); err != nil || out.State != txn.Visible {
+							// The fake clock keeps a stopped timer until its deadline, so a long wait would count as memory.
+							if out, err := c.m.Commit(t.Context(), commit, 2*time.Second); err != nil || out.State != txn.Visible {
 								t.Errorf("a commit is %s: %v", out.State, err)
 							} else if release != nil {
 								release()
