@@ -11,6 +11,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/fe/session"
 	"dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/query/plan"
@@ -238,7 +239,7 @@ func (d *Dispatcher) FileColumns(ctx context.Context, id string, call *logical.F
 	return nil, last
 }
 
-// RowCount counts a table's visible rows.
+// RowCount counts a table's visible rows. Its caller has no session, so the global read_own_writes applies.
 func (d *Dispatcher) RowCount(ctx context.Context, db, table string) (int64, error) {
 	if err := d.Catalog.CatchUp(ctx, false); err != nil {
 		return 0, err
@@ -246,6 +247,11 @@ func (d *Dispatcher) RowCount(ctx context.Context, db, table string) (int64, err
 	_, t, err := d.Catalog.BaseTable(db, table)
 	if err != nil {
 		return 0, err
+	}
+	if r := session.New(d.Catalog.Globals()).Reads(); r.All {
+		if err := d.AwaitAll(ctx, r.Timeout, t); err != nil {
+			return 0, err
+		}
 	}
 	tr, err := translate.Select("SELECT count(*) FROM t", &translate.Env{Catalog: oneTableCatalog{t}, DB: db, Shortcuts: true})
 	if err != nil {

@@ -3,11 +3,16 @@ package testcluster
 import (
 	"database/sql"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/klauspost/compress/s2"
+	"github.com/prometheus/prometheus/prompb"
 
 	"dorisgo/fe"
 )
@@ -92,6 +97,15 @@ func TestReadAllWritesGlobally(t *testing.T) {
 		}
 	}
 
+	m.exec("INSERT INTO t VALUES (3)")
+	get := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/api/d/t/_count", nil)
+	get.SetBasicAuth("root", "")
+	count := httptest.NewRecorder()
+	m.to.node.ServeHTTP(count, get)
+	if !strings.Contains(count.Body.String(), `"size":3,`) {
+		t.Errorf("_count of three rows: %s", count.Body)
+	}
+
 	m.write(204, "", m.series("first", map[int64]float64{90: 1}))
 	tables, err := m.rows("SHOW TABLES")
 	must(t, err)
@@ -101,6 +115,9 @@ func TestReadAllWritesGlobally(t *testing.T) {
 		}
 	}
 	m.is("first", 1)
-	m.write(204, "", m.series("second", map[int64]float64{90: 2}))
+	// m.write would use sync_mode, whose samples are visible anyway.
+	second, err := (&prompb.WriteRequest{Timeseries: []prompb.TimeSeries{m.series("second", map[int64]float64{90: 2})}}).Marshal()
+	must(t, err)
+	m.to.want("/prometheus/d/api/v1/write", string(s2.EncodeSnappy(nil, second)), 204, "", "group_commit", "async_mode")
 	m.is("second", 2)
 }
