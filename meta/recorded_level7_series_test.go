@@ -29,6 +29,7 @@ func walkSeries(w historyWalk, claim string) uint64 {
 func seriesLog(t *testing.T) [][]byte {
 	w := newHistoryWalk(t)
 	walkSeries(w, "series")
+	walkOverwrite(w, "series")
 	return w.log
 }
 
