@@ -34,7 +34,7 @@ func (p *Page) account(r *http.Request, name string) (a account, err error) {
 	}
 	if a.closed = p.cfg.Open(); a.closed != nil {
 		a.User, a.clusterID = p.cfg.Outage.Operator(name)
-		return a, nil
+		return a, nil //nolint:nilerr // a.closed has the refusal
 	}
 	if err := p.cfg.Catalog.TryCatchUp(r.Context()); err != nil {
 		return a, err
