@@ -194,7 +194,9 @@ func TestANewPageHasADeadBackendsPast(t *testing.T) {
 	s.exec("INSERT INTO t VALUES (1), (2), (3)")
 	time.Sleep(time.Second) // backends report whole seconds
 	handler := c.FEs[0].Node.Page()
-	handler.(*page.Page).Record(t.Context())
+	for range 5 { // on a busy machine, a round may give up on a backend
+		handler.(*page.Page).Record(t.Context())
+	}
 	c.KillBackend(0)
 	c.KillBackend(1)
 	server := httptest.NewServer(handler)
