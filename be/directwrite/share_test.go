@@ -31,7 +31,7 @@ import (
 const loadTime = 2 * time.Millisecond
 
 // slowStore has one table with a column v, which all hosts but 10.0.0.9 may load. Some values of v decide a load's
-// fate: 13 is refused, 66 has an unknown outcome, and 77 takes a second. It is safe for concurrent use.
+// fate: 13 is refused, 14 is out of range, 66 has an unknown outcome, and 77 takes a second. It is safe for concurrent use.
 type slowStore struct {
 	ingest.Store
 	t *testing.T
@@ -80,10 +80,21 @@ func (s *slowStore) GroupCommit(ctx context.Context, l *write.GroupLoad) (groupc
 	switch {
 	case slices.Contains(values, "13"):
 		return groupcommit.Ack{}, doriserr.New(doriserr.OverQuota, "unlucky")
+	case slices.Contains(values, "14"):
+		return groupcommit.Ack{}, doriserr.New(doriserr.OutOfRange, "too large")
 	case slices.Contains(values, "66"):
 		return groupcommit.Ack{}, doriserr.New(doriserr.Unknown, "no answer")
 	}
 	return groupcommit.Ack{Async: l.Async, Visible: true, TxnID: 7}, nil
+}
+
+func (s *slowStore) TxnCommit(ctx context.Context, l *write.TxnLoad) (write.TxnResult, error) {
+	b, err := l.Blocks.Next(ctx)
+	if err != nil {
+		return write.TxnResult{}, err
+	}
+	ack, err := s.GroupCommit(ctx, &write.GroupLoad{Block: b})
+	return write.TxnResult{TxnID: ack.TxnID, Visible: true}, err
 }
 
 // sender describes a request. Its user is root unless it names one.
@@ -316,6 +327,48 @@ func TestANewPartitionIsNotShared(t *testing.T) {
 		s.send(append(values(3, 4), sender{body: fmt.Sprint("m v=5i ", time.Now().Add(-time.Hour).UnixNano())})...)
 		if slices.Sort(s.loads); strings.Join(s.loads, ", ") != "0, 1 2, 3, 4, 5" {
 			t.Errorf("the loads are %q", s.loads)
+		}
+	})
+}
+
+func TestOffModeIsNotShared(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, senders := newSlowStore(t, "v INT"), values(0, 1, 2)
+		for i := range senders {
+			senders[i].mode = "off_mode"
+		}
+		s.send(senders...)
+		if got := strings.Join(s.loads, ", "); got != "0, 1, 2" {
+			t.Errorf("the loads are %s", got)
+		}
+	})
+}
+
+// The store refuses the batch for one request's row. The others must not be listed as failed.
+func TestARowOutOfRangeFailsNoOtherRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, senders := newSlowStore(t, "v INT"), values(0, 1, 14, 2)
+		s.send(senders...)
+		if !slices.Contains(s.loads, "1 14 2") {
+			t.Errorf("the loads are %q", s.loads)
+		}
+		s.checkRecord(senders[1].client(1), "g")
+		s.checkRecord(senders[3].client(3), "g")
+	})
+}
+
+// Two requests of a batch have different times that a key of whole seconds would store as one.
+func TestRequestsOfABatchDoNotOverwriteEachOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSlowStore(t, "v INT")
+		s.table.Keys = meta.UniqueKeys
+		s.table.Columns[0].Key = true
+		s.table.Columns[0].Type.Scale = 0
+		s.table.Columns[1].Key = false
+		answers := s.send(sender{body: "m v=0i 1000000000"}, sender{body: "m v=1i 2100000000"}, sender{body: "m v=2i 2200000000"})
+		// They run alone in any order, so either may be the bad one.
+		if got := answers[1].text + answers[2].text; got != "gb" && got != "bg" || len(s.rows) != 2 {
+			t.Errorf("the rows %q have the answers %v", s.rows, answers)
 		}
 	})
 }
