@@ -108,6 +108,8 @@ func (h *hello) answer(there Identity, serves func(service string) bool) (w welc
 		w.Refused = "this node belongs to no cluster yet"
 	case h.Cluster != "" && there.Cluster != "" && h.Cluster != there.Cluster:
 		w.Refused, w.OtherCluster = fmt.Sprintf("the node there belongs to cluster %s, this one to cluster %s", there.Cluster, h.Cluster), true
+	case h.MetaEpoch > 0 && there.MetaEpoch == 0 && !joins && !looksAround: // after a restart, only a leader has the log applied
+		w.Refused = "the node there is waiting for a leader: start the other frontends"
 	case h.MetaEpoch > there.MetaEpoch && !joins && !looksAround:
 		w.Refused = fmt.Sprintf("the node there has metadata of epoch %d, this one has seen epoch %d: restart that node if it is a backend, empty its meta_dir if it is a frontend", there.MetaEpoch, h.MetaEpoch)
 	case h.MetaEpoch < there.MetaEpoch && !joins && !registers:

@@ -53,6 +53,7 @@ func TestWhoMaySpeakToWhom(t *testing.T) {
 		"a new BE at such an FE":             {at("", 0), RegisterService, "", Identity{UUID: "fe"}, "belongs to no cluster yet", false},
 		"older metadata there":               {at("c", 2), publish, "", Identity{"fe", "c", 1}, "restart that node if it is a backend", false},
 		"older metadata there, to register":  {at("c", 2), RegisterService, "", Identity{"fe", "c", 1}, "restart that node if it is a backend", false},
+		"an FE that has restarted alone":     {at("c", 1), RegisterService, "", Identity{"fe", "c", 0}, "start the other frontends", false},
 		"older metadata here":                {at("c", 1), publish, "", Identity{"fe", "c", 2}, "so that it registers", false},
 		"older metadata here, to register":   {at("c", 1), RegisterService, "", Identity{"fe", "c", 2}, "", false},
 		"raft of a cluster":                  {at("c", 1), RaftService, "", Identity{"fe", "c", 1}, "", false},
