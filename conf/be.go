@@ -22,7 +22,7 @@ type BE struct {
 
 	Frontends    Text `key:"frontends" default:"" doc:"host:rpc_port of the cluster's frontends, separated by commas; one of them is enough to find the others. If empty, the backend finds them by gossip"`
 	StatefulSet  Bool `key:"in_stateful_set" default:"false" doc:"set this if the node runs in a Kubernetes StatefulSet. When a scale-in removes its pod, the node then leaves the cluster and empties its directories. The pod's service account needs permission to get the StatefulSet"`
-	Zone         Text `key:"zone" default:"" doc:"zone of the backend, such as an availability zone or a rack. A tablet's replicas go to different zones. If empty, the backend is in no zone"`
+	Zone         Text `key:"zone" default:"" doc:"zone of the backend, such as an availability zone or a rack"`
 	Machine      Text `key:"machine" default:"" doc:"name of the physical host or Kubernetes node, for backends with different addresses that share one. A tablet's replicas go to different machines. If empty, the backend's own address is used"`
 	ZoneService  Text `key:"zone_service" default:"" doc:"name of a Kubernetes Service that selects this node's pod. If zone is empty, the node reads its zone from that Service's EndpointSlices when it starts. machine must be the name of the Kubernetes node, and the pod's service account needs permission to list EndpointSlices"`
 	ZoneCache    Text `key:"zone_cache_file" default:"" doc:"file in which the node keeps the zone that it read from zone_service, for starts at which Kubernetes does not answer. Put it outside the node's data directories"`

@@ -21,11 +21,11 @@ type FE struct {
 	_ struct{} `section:"Node and cluster"`
 
 	Frontends    Text `key:"frontends" default:"" doc:"host:rpc_port of the cluster's frontends, separated by commas. Give every frontend the same list; an empty list means a single frontend. A name may resolve to several addresses"`
-	Expected     Int  `key:"frontends_expected" default:"0" range:"0..5" doc:"how many frontends must be running to form a new cluster; 0 means as many as the setting frontends lists. Once the cluster exists, new frontends simply join it"`
+	Expected     Int  `key:"frontends_expected" default:"0" range:"0..5" doc:"how many frontends must be running to form a new cluster; 0 means as many as the setting frontends lists"`
 	Role         Text `key:"fe_role" default:"follower" choices:"follower,observer" doc:"follower or observer. An observer serves clients, but does not vote"`
 	MetaDir      Text `key:"meta_dir" default:"doris-meta" doc:"directory for the metadata: the Raft log, its snapshots and the frontend's identity"`
 	StatefulSet  Bool `key:"in_stateful_set" default:"false" doc:"set this if the node runs in a Kubernetes StatefulSet. When a scale-in removes its pod, the node then leaves the cluster and empties its directories. The pod's service account needs permission to get the StatefulSet"`
-	Zone         Text `key:"zone" default:"" doc:"zone of the frontend, such as an availability zone or a rack. The status warns if the loss of one zone would leave the frontends without a majority. If empty, the frontend is in no zone"`
+	Zone         Text `key:"zone" default:"" doc:"zone of the frontend, such as an availability zone or a rack"`
 	Machine      Text `key:"machine" default:"" doc:"name of the physical host or Kubernetes node, for frontends with different addresses that share one. If empty, the frontend's own address is used"`
 	ZoneService  Text `key:"zone_service" default:"" doc:"name of a Kubernetes Service that selects this node's pod. If zone is empty, the node reads its zone from that Service's EndpointSlices when it starts. machine must be the name of the Kubernetes node, and the pod's service account needs permission to list EndpointSlices"`
 	ZoneCache    Text `key:"zone_cache_file" default:"" doc:"file in which the node keeps the zone that it read from zone_service, for starts at which Kubernetes does not answer. Put it outside the node's data directories"`
@@ -69,7 +69,7 @@ type FE struct {
 
 	_ struct{} `section:"MySQL connections and queries"`
 
-	MaxConnections Int `key:"qe_max_connection" default:"1024" range:"1..1000000" mutable:"true" doc:"maximum number of connections of one user to this frontend; once all users together have as many, a quarter more is shared among them, and four more are for administrators"`
+	MaxConnections Int `key:"qe_max_connection" default:"1024" range:"1..1000000" mutable:"true" doc:"maximum number of connections of one user to this frontend. Others have [a reserve](limits.md#connections)"`
 	MaxPrepared    Int `key:"max_prepared_stmt_count" default:"1000000" range:"1..100000000" doc:"maximum number of prepared statements, over all connections"`
 	StatementMem   Int `key:"mysql_statement_mem_limit" default:"1073741824" range:"16777216..1099511627776" mutable:"true" doc:"memory that all MySQL connections together may use for packets and variables over 16 KiB, prepared statements, open transactions and PromQL queries, in bytes. Statements that need more are refused. The default is capped at a third of the machine's memory, or of a standalone's mem_limit"`
 
@@ -79,7 +79,7 @@ type FE struct {
 
 	IntervalMs   Int  `key:"group_commit_interval_ms_default_value" default:"10000" range:"1..2147483647" auto:"true" mutable:"true" doc:"group_commit_interval_ms of new tables that do not set it: a number of milliseconds, or [auto](group-commit.md#choose-an-interval). Set the same value on every frontend"`
 	DataBytes    Int  `key:"group_commit_data_bytes_default_value" default:"67108864" range:"1..2147483647" mutable:"true" doc:"group_commit_data_bytes of new tables that do not set it"`
-	BEForward    Bool `key:"enable_group_commit_streamload_be_forward" default:"false" mutable:"true" doc:"set this if clients reach the backends through a load balancer (a public or private endpoint). The backend that receives a group commit Stream Load then forwards it to the backend that collects the table's groups. Set this key on the backends too"`
+	BEForward    Bool `key:"enable_group_commit_streamload_be_forward" default:"false" mutable:"true" doc:"set this if clients reach the backends through a load balancer (a public or private endpoint). Set the backends' key of this name too"`
 	ToFollowers  Bool `key:"enable_forward_group_commit_stream_load_to_follower" default:"false" mutable:"true" doc:"have the followers take turns to check and redirect group commit Stream Loads, whichever frontend receives them. This takes work off the leader"`
 	WaitInternal Bool `key:"wait_internal_group_commit_finish" default:"false" mutable:"true" doc:"answer every group commit load only when its rows are visible, even in async_mode"`
 	TokenSeconds Int  `key:"group_commit_token_seconds" default:"600" range:"1..604800" mutable:"cluster" doc:"for how long after a load's first try a retry with the same group_commit_token is recognized as a repeat, in seconds"`
@@ -92,7 +92,7 @@ type FE struct {
 	MaxTxns        Int  `key:"max_running_txn_num_per_db" default:"10000" range:"1..1000000" mutable:"cluster" doc:"maximum number of running transactions in a database; the groups of async_mode do not count"`
 	Precommit      Int  `key:"stream_load_default_precommit_timeout_second" default:"3600" range:"1..2147483647" mutable:"cluster" doc:"how long a Stream Load that was pre-committed with two_phase_commit waits for its second phase before it is aborted, in seconds"`
 	LostHeartbeat  Int  `key:"abort_txn_after_lost_heartbeat_time_second" default:"300" range:"1..86400" mutable:"cluster" doc:"how long a backend may be silent before the transactions that it runs are aborted, in seconds. The groups of async_mode are never aborted this way"`
-	RedirectPolicy Text `key:"streamload_redirect_policy" default:"" choices:",direct,random-be,public,private,public-private,same-host,proxy" mutable:"true" doc:"which of a backend's addresses a Stream Load is redirected to, unless it has the header redirect-policy: empty, direct, random-be, public, private, public-private, same-host or proxy (docs/stream-load.md)"`
+	RedirectPolicy Text `key:"streamload_redirect_policy" default:"" choices:",direct,random-be,public,private,public-private,same-host,proxy" mutable:"true" doc:"which of a backend's addresses a Stream Load is redirected to, unless it has the header redirect-policy. See [the policies](stream-load.md#redirects)"`
 	DrainBytes     Int  `key:"stream_load_redirect_bounded_drain_max_bytes" default:"1073741824" range:"0..1099511627776" mutable:"true" doc:"if a client sends a body without waiting for the redirect, the frontend reads and discards up to this much, in bytes, so that the client sees the redirect. Longer bodies are not read at all. 0 turns this off"`
 	DrainIdle      Int  `key:"stream_load_redirect_bounded_drain_max_idle_time_ms" default:"1000" range:"1..3600000" mutable:"true" doc:"how long a client may pause while its body is being discarded before the frontend stops reading, in milliseconds"`
 	DisableLoad    Bool `key:"disable_load_job" default:"false" mutable:"cluster" doc:"refuse every load"`
@@ -103,7 +103,7 @@ type FE struct {
 	MaxBuckets   Int `key:"max_bucket_num_per_partition" default:"768" range:"1..65536" mutable:"true" doc:"maximum number of buckets in a partition"`
 	TrashSeconds Int `key:"catalog_trash_expire_second" default:"86400" range:"0..2147483647" mutable:"cluster" doc:"how long the data of dropped databases, tables and partitions is kept for RECOVER, in seconds"`
 
-	MetadataMemory Size `key:"metadata_memory_limit" default:"40%" mutable:"true" doc:"memory that tables, tablets and other [metadata](operations.md#the-size-of-the-metadata) may take on a node, in bytes or as a percentage of the smallest node's memory (a backend's mem_limit). Statements that would add more are refused. 0 means no limit"`
+	MetadataMemory Size `key:"metadata_memory_limit" default:"40%" mutable:"true" doc:"memory that tables, tablets and other [metadata](limits.md#the-size-of-the-metadata) may take on a node, in bytes or as a percentage of the smallest node's memory (a backend's mem_limit). 0 means no limit"`
 
 	MaxAutoPartitions Int  `key:"max_auto_partition_num" default:"2000" range:"1..131072" mutable:"true" doc:"loads create no more automatic partitions once a table has this many partitions"`
 	DynamicPartitions Bool `key:"dynamic_partition_enable" default:"true" mutable:"true" doc:"whether the leader adds and drops partitions by time"`

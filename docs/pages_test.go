@@ -55,10 +55,6 @@ func metricsPage() string {
 Every node answers ` + "`GET /metrics`" + ` on its HTTP port for Prometheus, without a login. [alerts.md](alerts.md)
 says which to watch. This page is generated; ` + "`go test ./docs -update`" + ` updates it.
 
-Counters start at 0 when a node starts. A histogram has a count (` + "`…_count`), a sum (`…_sum`)\nand buckets (`…_bucket`)" + `. For example, this is the 99th percentile of the time to commit a group:
-
-    histogram_quantile(0.99, sum by (le) (rate(dorisgo_be_group_commit_seconds_bucket[5m])))
-
 Metrics that begin with ` + "`process_` and `go_`" + ` are the standard ones of a Go program: memory, processor time, open files.
 `)
 	for _, part := range []struct {
@@ -133,8 +129,7 @@ Frontends and backends answer these health probes without a login, even while th
 			}
 			rule := priv.For(server.role + " " + r.Pattern)
 			fmt.Fprintf(&b, "\n### `%s`\n\n%s Needs %s.\n", strings.TrimSuffix(r.Pattern, "{$}"), r.Does, rule.Needs())
-			// The guide to Stream Load has examples of the requests that are redirected.
-			if r.Example != "" && !strings.HasPrefix(r.Answer, "http://") {
+			if showsExample(r) {
 				fmt.Fprintf(&b, "\n```\n$ %s\n%s\n```\n", curl(r, server.host, !rule.Open()), r.Answer)
 			}
 		}
@@ -151,6 +146,16 @@ Frontends and backends answer these health probes without a login, even while th
 		fmt.Fprintf(&b, "| `%s` | %s |\n", name, does)
 	}
 	return b.String()
+}
+
+// withoutExample matches the routes that are meant for dorisgo's commands and Doris' connectors,
+// and those that always refuse.
+var withoutExample = regexp.MustCompile(`/(_load_labels?|_query_plan|bootstrap|show_proc|_load)$`)
+
+// showsExample reports whether a reader needs the route's example. The guide to Stream Load has
+// examples of the requests that are redirected.
+func showsExample(d route.Doc) bool {
+	return d.Example != "" && !strings.HasPrefix(d.Answer, "http://") && !withoutExample.MatchString(d.Pattern)
 }
 
 // curl is a route's example as a command, with root's login if it needs one.

@@ -20,7 +20,7 @@ var MetricList metric.List
 var (
 	isLeader       = MetricList.Gauge("dorisgo_fe_is_leader", "0 or 1", "1 on the leader. If the sum over all frontends is 0 for more than a moment, nothing can be committed.")
 	appliedAt      = MetricList.Gauge("dorisgo_fe_applied_index", "commands", "Position of this frontend in the metadata log. All frontends should have nearly the same value: a frontend that stays lower is failing to catch up.")
-	level          = MetricList.Gauge("dorisgo_fe_feature_level", "level", "The cluster's feature level. It rises some time after all nodes are upgraded, and builds that do not support it are refused from then on.")
+	level          = MetricList.Gauge("dorisgo_fe_feature_level", "level", "The cluster's feature level. It rises some time after all nodes are upgraded.")
 	snapshots      = MetricList.Counter("dorisgo_fe_snapshots_sent_total", "snapshots", "Snapshots of the metadata sent to another frontend, which was too far behind to catch up from the log. A frontend that needs several in a row is failing to catch up.", "frontend")
 	connections    = MetricList.Gauge("doris_fe_connection_total", "connections", "Open MySQL connections.")
 	flightSessions = MetricList.Gauge("dorisgo_fe_flight_sessions", "sessions", "Open sessions of Arrow Flight SQL. They count as MySQL connections too.")

@@ -69,7 +69,7 @@ func (m *Metrics) Committed(sealed groupcommit.SealReason, took time.Duration) {
 var List metric.List
 
 var (
-	diskState   = List.Gauge("doris_be_disks_state", "0 or 1", "1 while a storage root is in service, 0 after its disk failed. The replicas of a failed root are copied to other disks.", "path")
+	diskState   = List.Gauge("doris_be_disks_state", "0 or 1", "1 while a storage root is in service, 0 after its disk failed.", "path")
 	diskTotal   = List.Gauge("doris_be_disks_total_capacity", "bytes", "Size of a storage root's disk, without the blocks that its file system reserves.", "path")
 	diskAvail   = List.Gauge("doris_be_disks_avail_capacity", "bytes", "Free space of a storage root's disk. Loads are refused below `storage_flood_stage_left_capacity_bytes`.", "path")
 	diskUsed    = List.Gauge("doris_be_disks_local_used_capacity", "bytes", "Size of the rowsets in a storage root.", "path")
@@ -108,15 +108,15 @@ var (
 	coldRead         = List.Counter("dorisgo_be_cold_read_bytes_total", "bytes", "Bytes that those requests asked for.")
 	coldUploaded     = List.Counter("dorisgo_be_cold_uploaded_bytes_total", "bytes", "Bytes that cooling has written to S3.")
 	coldErrors       = List.Counter("dorisgo_be_cold_errors_total", "errors", "Reads and uploads of cold files that failed after all retries.")
-	summariesPending = List.Gauge("dorisgo_be_summaries_pending", "files", "Summaries of materialized views that are still to be built. Until then, queries read the rows of their files.")
+	summariesPending = List.Gauge("dorisgo_be_summaries_pending", "files", "Summaries of materialized views that are still to be built.")
 
 	tablets      = List.Gauge("dorisgo_be_tablets", "tablets", "Tablets with rows.")
 	rowsets      = List.Gauge("dorisgo_be_rowsets", "rowsets", "Rowsets of all tablets, by kind: `inline` (small rowsets in the key-value store) or `file`.", "kind")
 	mostRowsets  = List.Gauge("doris_be_tablet_base_max_compaction_score", "rowsets", "The highest number of rowsets in any tablet. At `max_tablet_version_num`, that tablet refuses loads with E-235.")
-	mostFiles    = List.Gauge("dorisgo_be_tablet_max_files", "files", "The highest number of files in any tablet. More files make queries slower; compaction keeps the number small.")
+	mostFiles    = List.Gauge("dorisgo_be_tablet_max_files", "files", "The highest number of files in any tablet.")
 	flushes      = List.Counter("dorisgo_be_flushes_total", "flushes", "Flushes: each turns a tablet's inline rowsets into one file.")
 	compactions  = List.Counter("dorisgo_be_compactions_total", "compactions", "Compactions: each merges files of a tablet.")
-	slowedDown   = List.Counter("dorisgo_be_compaction_slowdown_seconds_total", "seconds", "How long loads were made to wait because compaction was behind, because a replica here was catching up with the others, or because many small commits would have filled the memory. If it keeps growing, add backends, processors or memory.")
+	slowedDown   = List.Counter("dorisgo_be_compaction_slowdown_seconds_total", "seconds", "How long loads were made to wait because compaction was behind, because a replica here was catching up with the others, or because many small commits would have filled the memory.")
 	compactBytes = List.Counter("doris_be_compaction_bytes_total", "bytes", "Bytes of the files that compactions merged. There is one type: cumulative.", "type")
 	engineTasks  = List.Counter("doris_be_engine_requests_total", "compactions", "Doris' name for the number of compactions. The type is always `cumulative_compaction`, and the status `total`.", "type", "status")
 
