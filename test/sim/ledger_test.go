@@ -193,6 +193,19 @@ func (g *ledger) sawKey(key, id, asked int64, all bool) {
 	g.reads = append(g.reads, read{key, id, asked, now, all})
 }
 
+// lastAsyncKey is a key of the async load that was acknowledged last, which a read is most likely to miss.
+func (g *ledger) lastAsyncKey() (key int64) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	var last int64
+	for _, l := range g.loads {
+		if l.heard > last && l.mode == async && l.table() == "latest" {
+			key, last = slices.Max(l.keys), l.heard
+		}
+	}
+	return key
+}
+
 func (g *ledger) incremented(key int64, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

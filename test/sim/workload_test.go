@@ -104,14 +104,8 @@ func (c *cluster) workload(modes []mode) []step {
 	if c.readsAll {
 		// Its pauses leave groups open for faults to find.
 		readAll := func(ctx context.Context, cl *client, rng *rand.Rand) {
-			if rng.IntN(2) == 0 {
-				upsert(ctx, cl, rng)
-				cl.turn()
-			}
-			for key, left := writes.Load(), 3; key >= 0 && left > 0 && ctx.Err() == nil; key, left = key-1, left-1 {
-				_, _ = cl.readAll(key)
-			}
-			retry.Sleep(ctx, upTo(rng, 4*time.Second))
+			_, _ = cl.readAll(c.ledger.lastAsyncKey())
+			retry.Sleep(ctx, upTo(rng, 2*time.Second))
 		}
 		steps = append(steps, readAll, readAll)
 	}
