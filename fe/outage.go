@@ -125,11 +125,13 @@ func (o *outage) reaches(ctx context.Context, b *meta.Backend) bool {
 
 // credential is for a MySQL login that fails with why in any case. An operator gets the nodes too.
 func (o *outage) credential(user string, why error) (c mysql.Credential) {
-	if u, _ := o.Operator(user); u != nil {
+	u, _ := o.Operator(user)
+	if u != nil {
 		c.Native, c.SHA2 = u.NativeHash, u.SHA2Hash
 	}
 	c.Decide = func(ctx context.Context, right, _ bool) error {
-		if !o.LogIn(ctx, priv.Login{User: user, Proved: &right}) {
+		// Without hashes an empty password is right, and the account may have become known since the challenge.
+		if u == nil || !o.LogIn(ctx, priv.Login{User: user, Proved: &right}) {
 			return why
 		}
 		return fmt.Errorf("%w%s%s", why, client.NodesMark, o.Refuse(ctx, why).Nodes)
