@@ -455,6 +455,7 @@ const ShortLogsLevel = 7
 
 func (c *Tick) apply(s *State) (Result, error) {
 	s.book.Tick(c.DeltaMs, c.Term, c.WallMs, &s.limits)
+	s.abortLostOverwrites(c.WallMs)
 	if !s.book.GraceOver(&s.limits) {
 		return Result{}, nil
 	}

@@ -83,3 +83,30 @@ func TestLabelsWaitForAnOverwrite(t *testing.T) {
 		}
 	}
 }
+
+// TestLabelsDoNotWaitForADeadBackend: other transactions of a backend that is down have five minutes.
+func TestLabelsDoNotWaitForADeadBackend(t *testing.T) {
+	for _, c := range []struct {
+		level uint32
+		claim string
+		alive bool
+		want  txn.State
+	}{
+		{SeriesEpochLevel, "series", false, txn.Aborted},
+		{SeriesEpochLevel, "series", true, txn.Prepare},
+		{SeriesEpochLevel, "samples", false, txn.Prepare},
+		{SeriesEpochLevel - 1, "series", false, txn.Prepare},
+	} {
+		w := newHistoryWalk(t)
+		w.s.featureLevel = c.level
+		w.send(&ClaimNames{TableID: w.table().ID, Sent: c.claim})
+		overwrite := w.open(w.table())
+		w.send(&StageOverwrite{TableID: w.table().ID, TxnID: overwrite.ID, Whole: true})
+		w.send(&SetBackendAlive{ID: w.owner.BackendID, BootEpoch: w.owner.BootEpoch, Alive: c.alive})
+		w.send(&Tick{DeltaMs: 1000, Term: 1})
+		got, staged := w.s.book.Get(overwrite.ID).State, len(w.table().Overwrites) > 0
+		if got != c.want || staged != (got == txn.Prepare) {
+			t.Errorf("%+v: the overwrite is %v, staged: %v", c, got, staged)
+		}
+	}
+}

@@ -1,6 +1,9 @@
 package meta
 
 import (
+	"maps"
+	"slices"
+
 	"dorisgo/doriserr"
 	"dorisgo/meta/txn"
 )
@@ -36,4 +39,19 @@ func (s *State) checkLabelsKept(t *Table, x *txn.Txn) error {
 		return nil
 	}
 	return doriserr.New(doriserr.Blocked, "an INSERT OVERWRITE of table %s has not ended yet, try again", t.Name)
+}
+
+// abortLostOverwrites aborts the overwrites of series whose backends are down, because all new series wait for them.
+func (s *State) abortLostOverwrites(wallMs int64) {
+	for _, id := range slices.Sorted(maps.Keys(s.overwritten)) {
+		t := s.GroupTable(id)
+		if !t.KeepsLabels(s.featureLevel) {
+			continue
+		}
+		for _, o := range t.Overwrites {
+			if x := s.book.Get(o.TxnID); x != nil && x.State == txn.Prepare && !s.IsAlive(x.Owner.BackendID) {
+				_, _ = s.book.Abort(&txn.Abort{TxnID: x.ID, Owner: x.Owner, Reason: txn.ReasonDown, WallMs: wallMs}) // its owner may always abort it
+			}
+		}
+	}
 }
