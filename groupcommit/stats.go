@@ -33,6 +33,8 @@ const (
 type Counters struct {
 	// Loads and Rows joined a group; Repeats were answered from an earlier load.
 	Loads, Rows, Repeats atomic.Int64
+	// Sharers are requests whose rows were part of another request's load. The caller counts them.
+	Sharers atomic.Int64
 	// LeftOut are loads that joined, and whose tokens other transactions turned out to have.
 	LeftOut atomic.Int64
 	// Discarded groups were opened and never used; Failed are sync groups whose

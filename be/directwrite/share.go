@@ -48,7 +48,8 @@ type queue struct {
 type batch struct {
 	queue   *queue
 	members []ingest.Member
-	// requests has the context of each member.
+	// parts has the Source of each member, and requests its context.
+	parts    []*partSource
 	requests []context.Context
 	bytes    int
 	// turn is closed when the batch may begin, and done when handled and err have the results of ingest.RunShared.
@@ -94,7 +95,6 @@ func (s *sharer) run(ctx context.Context, d *partSource, mode meta.CommitMode) e
 	if b.handled {
 		return b.err
 	}
-	d.rewind()
 	return d.runAlone(ctx)
 }
 
@@ -119,6 +119,7 @@ func (s *sharer) join(ctx context.Context, d *partSource, key queueKey) (b *batc
 		close(b.turn)
 	}
 	b.members = append(b.members, ingest.Member{Load: &d.load, Source: d})
+	b.parts = append(b.parts, d)
 	b.requests = append(b.requests, ctx)
 	b.bytes += size
 	q.gatherer.Arrive()
@@ -147,6 +148,12 @@ func (s *sharer) lead(ctx context.Context, b *batch, d *partSource) {
 	defer cancel()
 	defer d.borrowMapping()()
 	b.handled, b.err = ingest.RunShared(ctx, b.queue.key.table, b.members)
+	if !b.handled {
+		// If each part did this for itself, a late one could forget a key that an earlier one has stored by then.
+		for _, part := range slices.Backward(b.parts) {
+			part.rewind()
+		}
+	}
 }
 
 // passTurn lets the batch after b begin, or forgets the queue if there is none.

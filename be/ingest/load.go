@@ -180,7 +180,7 @@ func (l *Load) writeGrouped(ctx context.Context, async bool, whySync groupcommit
 		return err
 	}
 	g := &l.group
-	*g = write.GroupLoad{Table: l.Plan.Table, RequestID: l.id, Token: l.Token, Switched: whySync}
+	*g = write.GroupLoad{Table: l.Plan.Table, RequestID: l.id, Token: l.Token, Switched: whySync, Sharers: l.sharers}
 	g.Urgent, g.Forward = l.Urgent, l.Forward
 	if complete {
 		if err := l.bad.check(src.rows); err != nil {

@@ -78,7 +78,7 @@ var (
 	diskBallast = List.Gauge("dorisgo_be_disk_ballast_bytes", "bytes", "Size of the reserve file BALLAST; 0 while the file is deleted to make room on a full disk.", "path")
 	diskDrops   = List.Counter("dorisgo_be_disk_ballast_drops_total", "times", "How often the reserve file BALLAST was deleted to make room.", "path")
 
-	groupLoads  = List.Counter("dorisgo_be_group_commit_loads_total", "loads", "Loads that joined a group: INSERTs and Stream Loads with group commit.")
+	groupLoads  = List.Counter("dorisgo_be_group_commit_loads_total", "loads", "Loads that joined a group: INSERTs and Stream Loads with group commit, and direct writes.")
 	repeats     = List.Counter("dorisgo_be_group_commit_repeats_total", "loads", "Retries of loads that were recognized by their token and not stored again, by when they were recognized: `joined` (on arrival, because the first try was in a group on this backend) or `left_out` (only at the commit, so the group was written again without the retry).", "found")
 	groupRows   = List.Counter("dorisgo_be_group_commit_rows_total", "rows", "Rows of the loads that joined a group.")
 	commits     = List.Counter("dorisgo_be_group_commits_total", "groups", "Groups that were committed, by why they were sealed: `interval` (the interval ended), `auto` (the automatic interval ended), `reader` (a statement waited for their rows), `bytes` (size limit), `tokens` (limit on tokens), `memory` (memory limit), `backlog` (a larger group would take too long to commit), `wal` (the WAL file failed), `witness` (the WAL's second copy failed), `schema` (the table was altered), `order` (a later write to a UNIQUE KEY table waited for them), `asked` (a statement waited for their commit), `stop` (the node was stopping), `replay` (committed from the WAL after a failure or restart).", "sealed")
@@ -208,7 +208,7 @@ func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
 		throttled.Send(ch, t.Throttled.Seconds(), table)
 	}
 	c := m.groups.Counters()
-	groupLoads.Send(ch, float64(c.Loads.Load()))
+	groupLoads.Send(ch, float64(c.Loads.Load()+c.Sharers.Load()))
 	repeats.Send(ch, float64(c.Repeats.Load()), "joined")
 	repeats.Send(ch, float64(c.LeftOut.Load()), "left_out")
 	groupRows.Send(ch, float64(c.Rows.Load()))

@@ -30,6 +30,8 @@ type GroupLoad struct {
 	Urgent   bool
 	// Forward lets the load join a group on its table's backend, since nobody has routed it by its table.
 	Forward bool
+	// Sharers counts the requests after the first whose rows are in Block.
+	Sharers int
 	// Block holds all rows, at least one. It is nil if Own is set.
 	Block *block.Block
 	// Own yields the rows of a load that has outgrown group_commit_data_bytes. Such a load runs as sync in a group
@@ -86,6 +88,9 @@ func (w *Writer) GroupCommit(ctx context.Context, g *GroupLoad) (groupcommit.Ack
 	ack, err := w.commitInGroup(ctx, g)
 	if stored := w.repeatedAtQuota(ctx, g.Table, g.Token, g.Own, err); stored != nil {
 		return g.repeatOf(stored), nil
+	}
+	if err == nil && g.Sharers > 0 {
+		w.Groups.Counters().Sharers.Add(int64(g.Sharers))
 	}
 	return ack, err
 }

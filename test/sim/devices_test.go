@@ -122,12 +122,14 @@ func (d *drawnTable) auditDevices() (wrong []string) {
 	return wrong
 }
 
-// groupLoads counts the loads that have joined a group on any backend.
-func (c *cluster) groupLoads() (n int64) {
+// groupLoads counts the loads that have joined a group on any backend, and the further requests that shared them.
+func (c *cluster) groupLoads() (loads, sharers int64) {
 	for _, b := range c.be {
-		n += b.backend().Groups.Counters().Loads.Load()
+		counters := b.backend().Groups.Counters()
+		loads += counters.Loads.Load()
+		sharers += counters.Sharers.Load()
 	}
-	return n
+	return loads, sharers
 }
 
 func TestEachProtocolSharesLoads(t *testing.T) {
@@ -159,14 +161,18 @@ func TestEachProtocolSharesLoads(t *testing.T) {
 			send(0) // creates the tables
 			send(1) // from now on, the series is known
 			slow := c.whenever(event{kind: walSync}, func(o *op) { o.delay = 5 * time.Millisecond })
-			before := c.groupLoads()
+			loadsBefore, sharersBefore := c.groupLoads()
 			var senders sync.WaitGroup
 			for i := range requests {
 				senders.Go(func() { send(2 + i) })
 			}
 			senders.Wait()
 			slow.disarm()
-			loads := c.groupLoads() - before
+			loads, sharers := c.groupLoads()
+			loads, sharers = loads-loadsBefore, sharers-sharersBefore
+			if loads+sharers != requests {
+				c.problem("%s: the metric counts %d of %d requests", p.path, loads+sharers, requests)
+			}
 			time.Sleep(5 * time.Second)
 			if rows := c.commitsOf(p.table).rows; loads > requests/3 || rows != 2+requests {
 				c.problem("%s: %d requests took %d loads, and the table has %d rows", p.path, requests, loads, rows)
