@@ -434,6 +434,30 @@ func TestCoolingOnAFullDisk(t *testing.T) {
 	r.wantState(1, false)
 }
 
+// A removal waits for the replica's upload, but no longer than its caller does.
+func TestRemovalDuringAnUpload(t *testing.T) {
+	r := newColdReplica(t, &storagetest.Bucket{}, 1, options(vfs.NewMem()))
+	hasty, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var once sync.Once
+	var err error
+	r.onRequest(func(context.Context, string, string) error {
+		once.Do(func() {
+			time.AfterFunc(20*time.Millisecond, cancel)
+			err = r.RemoveReplica(hasty, coldTablet, 0)
+		})
+		return nil
+	})
+	_, _ = cool(t.Context(), r.Engine, coldTablet, 2) // the replica is gone by its end
+	if !errors.Is(err, context.Canceled) {
+		t.Errorf("the removal ends with %v", err)
+	}
+	check(t, r.RemoveReplica(t.Context(), coldTablet, 0))
+	if left := r.Replicas(); len(left) > 0 {
+		t.Errorf("%+v is left", left)
+	}
+}
+
 // TestPartialUpdatesAndCooling: each keeps the other from a replica, since a publish must not wait for S3.
 func TestPartialUpdatesAndCooling(t *testing.T) {
 	r := newUnique(t, vfs.NewMem(), firstPartial, 30)

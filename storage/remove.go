@@ -30,7 +30,7 @@ func (e *Engine) RemoveReplica(ctx context.Context, tabletID, replicaID int64) e
 	if err := e.dropPending(ctx); err != nil {
 		return err
 	}
-	return t.Erase(e.trash.addReplica)
+	return t.Erase(ctx, e.trash.addReplica)
 }
 
 // markRemoved makes the decision durable; false if another replica is here, or

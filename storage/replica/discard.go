@@ -1,8 +1,11 @@
 package replica
 
 import (
+	"context"
 	"errors"
+	"time"
 
+	"dorisgo/internal/retry"
 	"dorisgo/storage/record"
 )
 
@@ -53,10 +56,14 @@ func (t *Replica) Discard(expiredMs, forgetMs int64) (freed bool, err error) {
 
 // Erase waits for the merges of a dropped replica, calls moveFiles, and deletes all that Pebble has of it.
 // The files go first, since the tablet's next replica gets the same directory. No lock of the engine is held.
-func (t *Replica) Erase(moveFiles func(*Replica) error) error {
-	t.flushMu.Lock()
+func (t *Replica) Erase(ctx context.Context, moveFiles func(*Replica) error) error {
+	// An upload to S3 counts as a merge and may take minutes, so the wait must end with ctx.
+	for !t.tryLockMerges() {
+		if !retry.Sleep(ctx, mergePoll) {
+			return ctx.Err()
+		}
+	}
 	defer t.flushMu.Unlock()
-	t.compactMu.Lock()
 	defer t.compactMu.Unlock()
 	if t.Detached.Load() {
 		return nil // another call was faster
@@ -65,6 +72,22 @@ func (t *Replica) Erase(moveFiles func(*Replica) error) error {
 		return err
 	}
 	return t.erase()
+}
+
+// mergePoll is how often Erase looks whether the merges have ended.
+const mergePoll = 10 * time.Millisecond
+
+// tryLockMerges takes both flushMu and compactMu, or neither.
+func (t *Replica) tryLockMerges() (locked bool) {
+	locked = t.flushMu.TryLock()
+	if !locked {
+		return false
+	}
+	locked = t.compactMu.TryLock()
+	if !locked {
+		t.flushMu.Unlock()
+	}
+	return locked
 }
 
 func (t *Replica) erase() error {
