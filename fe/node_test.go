@@ -31,7 +31,8 @@ func TestAStartEndsWithWhatFails(t *testing.T) {
 	broken := listen(t)
 	broken.Close()
 	rc := raftfsm.DefaultConfig()
-	rc.InMemory, rc.ServerID, rc.Listener = true, "fe", listen(t)
+	rc.InMemory, rc.ServerID = true, "fe"
+	rc.Listener = listen(t)
 	_, err := Start(ctx, Config{
 		Raft: rc, Expected: 2, Limits: func() admin.Limits { return admin.Limits{} },
 		Place: Place{Host: "127.0.0.1", RaftAddr: rc.Listener.Addr().String(), RPC: listen(t), MySQL: broken, Pool: pool, Logger: slog.New(slog.DiscardHandler)},

@@ -19,7 +19,8 @@ func TestALoginThatBeginsBeforeTheAccountsAreKnown(t *testing.T) {
 	pool := peer.NewPool(peer.NewSelf("token"), nil)
 	defer pool.Close()
 	rc := raftfsm.DefaultConfig()
-	rc.InMemory, rc.ServerID, rc.Listener = true, "fe", listen(t)
+	rc.InMemory, rc.ServerID = true, "fe"
+	rc.Listener = listen(t)
 	n, err := Start(t.Context(), Config{
 		Raft: rc, Expected: 1, Limits: func() admin.Limits { return admin.Limits{} },
 		Place: Place{Host: "127.0.0.1", RaftAddr: rc.Listener.Addr().String(), RPC: listen(t), MySQL: listen(t), Pool: pool, Logger: slog.New(slog.DiscardHandler)},

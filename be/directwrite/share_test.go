@@ -325,7 +325,8 @@ func TestANewPartitionIsNotShared(t *testing.T) {
 		s.table.Partitions, _ = partition.Needed(s.table, 0, probe)
 		s.send(values(0, 1, 2)...)
 		s.send(append(values(3, 4), sender{body: fmt.Sprint("m v=5i ", time.Now().Add(-time.Hour).UnixNano())})...)
-		if slices.Sort(s.loads); strings.Join(s.loads, ", ") != "0, 1 2, 3, 4, 5" {
+		slices.Sort(s.loads)
+		if strings.Join(s.loads, ", ") != "0, 1 2, 3, 4, 5" {
 			t.Errorf("the loads are %q", s.loads)
 		}
 	})

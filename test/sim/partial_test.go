@@ -286,7 +286,8 @@ func TestAPartialUpdateWaitsForALaterGroup(t *testing.T) {
 		}
 		origin := writeWhole(1)
 		update := p.update("k=1 a=2")
-		update.stream, update.lasts, update.at = true, time.Second, c.otherBackend(origin)
+		update.stream, update.lasts = true, time.Second
+		update.at = c.otherBackend(origin)
 		var sent sync.WaitGroup
 		sent.Go(func() {
 			if err := s.clients[0].send(&update); !refused(err) || !strings.Contains(err.Error(), "that backend is down") {
