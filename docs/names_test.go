@@ -118,7 +118,7 @@ func TestItalicTermsAreInTheGlossary(t *testing.T) {
 			known[strings.TrimSuffix(term, "y")+"ies"] = true
 		}
 	}
-	// A label such as *Why:* is no term.
+	// A label such as *Why:* is not a term.
 	italic := regexp.MustCompile(`(?:^|[^*\w])\*([^*\s][^*\n]*[^*\s:])\*[^*]`)
 	for name, page := range texts(t, os.DirFS("internals")) {
 		if strings.HasPrefix(name, "format/") {
