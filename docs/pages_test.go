@@ -62,7 +62,6 @@ Metrics that begin with ` + "`process_` and `go_`" + ` are the standard ones of 
 		list  metric.List
 	}{{"Frontend", fe.MetricList}, {"Backend", metrics.List}, {"Stream Load, on backends", ingest.Metrics}, {"Direct writes, on frontends and backends", direct.Metrics}, {"S3, on frontends and backends", s3serve.Metrics}} {
 		fmt.Fprintf(&b, "\n## %s\n\n| metric | type | meaning |\n|---|---|---|\n", part.title)
-		var lists strings.Builder
 		for _, m := range part.list {
 			labels := ""
 			if len(m.Labels) > 0 {
@@ -72,32 +71,29 @@ Metrics that begin with ` + "`process_` and `go_`" + ` are the standard ones of 
 			if !strings.Contains(strings.ToLower(m.Name+m.Help), m.Unit) {
 				kind += ", " + m.Unit
 			}
-			help, values := cutValues(m.Help)
-			if values != "" {
-				help += fmt.Sprintf(" See [the list](#%s).", m.Name)
-				fmt.Fprintf(&lists, "\n### `%s`\n\n%s", m.Name, values)
-			}
-			fmt.Fprintf(&b, "| `%s%s` | %s | %s |\n", m.Name, labels, kind, help)
+			fmt.Fprintf(&b, "| `%s%s` | %s | %s |\n", m.Name, labels, kind, helpCell(m))
 		}
-		b.WriteString(lists.String())
 	}
 	return b.String()
 }
 
 var (
 	// labelValues matches a help text such as "Groups, by kind: `a` (…), `b` (…). Only the leader counts."
-	labelValues   = regexp.MustCompile("^(.*?): (`.*\\))\\.(.*)$")
-	betweenValues = regexp.MustCompile(`\)(, and|,| and) `)
+	labelValues = regexp.MustCompile("^(.*?): (`.*\\))\\.(.*)$")
+	labelValue  = regexp.MustCompile("`\\w+`")
+	explanation = regexp.MustCompile(`\(.*?\)`)
 )
 
-// cutValues takes the values of a label out of a help text that is too long for a cell, and returns them as a list.
-func cutValues(help string) (rest, list string) {
+// helpCell returns a metric's help for its row. Of a long list of a label's values it keeps only the
+// names, since every scrape comes with the whole text.
+func helpCell(m *metric.Metric) string {
 	const cellBytes = 500
-	m := labelValues.FindStringSubmatch(help)
-	if len(help) <= cellBytes || m == nil {
-		return help, ""
+	parts := labelValues.FindStringSubmatch(m.Help)
+	if len(m.Help) <= cellBytes || parts == nil {
+		return m.Help
 	}
-	return m[1] + "." + m[3], "- " + betweenValues.ReplaceAllString(m[2], ")\n- ") + "\n"
+	values := labelValue.FindAllString(explanation.ReplaceAllString(parts[2], ""), -1)
+	return fmt.Sprintf(`<a id="%s"></a>%s: %s. Its HELP line explains them.%s`, m.Name, parts[1], strings.Join(values, ", "), parts[3])
 }
 
 func httpPage() string {
@@ -115,6 +111,7 @@ Frontends and backends answer these health probes without a login, even while th
 | ` + "`GET /api/health/ready`" + ` | 200 if the node is ready for clients; otherwise 503 and a line that says what the node is doing or waiting for |
 | ` + "`GET /api/health/live`" + ` | 200 whether the node is starting, waiting or serving. A node that hangs does not answer |
 `)
+	described := map[string]string{}
 	for _, server := range []struct {
 		title, role, host, about string
 		routes                   []route.Doc
@@ -128,7 +125,14 @@ Frontends and backends answer these health probes without a login, even while th
 				continue
 			}
 			rule := priv.For(server.role + " " + r.Pattern)
-			fmt.Fprintf(&b, "\n### `%s`\n\n%s Needs %s.\n", strings.TrimSuffix(r.Pattern, "{$}"), r.Does, rule.Needs())
+			text := fmt.Sprintf("%s Needs %s.", r.Does, rule.Needs())
+			fmt.Fprintf(&b, "\n### `%s`\n\n", strings.TrimSuffix(r.Pattern, "{$}"))
+			if described[r.Pattern] == text {
+				b.WriteString("As on a frontend.\n")
+				continue
+			}
+			described[r.Pattern] = text
+			fmt.Fprintln(&b, text)
 			if showsExample(r) {
 				fmt.Fprintf(&b, "\n```\n$ %s\n%s\n```\n", curl(r, server.host, !rule.Open()), r.Answer)
 			}
@@ -149,8 +153,8 @@ Frontends and backends answer these health probes without a login, even while th
 }
 
 // withoutExample matches the routes that are meant for dorisgo's commands and Doris' connectors,
-// and those that always refuse.
-var withoutExample = regexp.MustCompile(`/(_load_labels?|_query_plan|bootstrap|show_proc|_load)$`)
+// those that always refuse, and those whose example only repeats their description or a guide.
+var withoutExample = regexp.MustCompile(`/(_load_labels?|_query_plan|bootstrap|show_proc|_load|_stream_load_2pc|_count|get_wal_size|check_decommission|(_set|show|update)_config)$`)
 
 // showsExample reports whether a reader needs the route's example. The guide to Stream Load has
 // examples of the requests that are redirected.
