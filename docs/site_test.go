@@ -12,6 +12,12 @@ import (
 // references are looked up instead of read, so they may be longer than a guide.
 var references = []string{"configuration.md", "functions.md", "http.md", "metrics.md", "troubleshooting.md"}
 
+// withoutExceptions are the pages that teach no single task, and those whose exceptions are in the guides that they link to.
+var withoutExceptions = []string{
+	"README.md", "alerts.md", "benchmarks.md", "compatibility.md", "concepts.md", "faq.md", "glossary.md", "install.md", "limits.md",
+	"operations.md", "production.md", "releases.md", "settings.md", "table-design.md", "tool.md", "upgrading.md",
+}
+
 func TestEveryPageIsInTheNavigation(t *testing.T) {
 	const config = "tools/docs/mkdocs.yml"
 	_, nav, _ := strings.Cut(read(t, "../"+config), "\nnav:\n")
@@ -31,7 +37,9 @@ func TestEveryPageIsInTheNavigation(t *testing.T) {
 }
 
 func TestGuidesAreShortAndEndWithTheirExceptions(t *testing.T) {
-	const maxBytes, exceptions = 14000, "\n## Limits and exceptions\n"
+	const maxBytes = 14000
+	// A tutorial ends with what can go wrong instead.
+	exceptions := regexp.MustCompile(`^\n## (Limits and exceptions|When .*)\n`)
 	for name, page := range texts(t, os.DirFS(".")) {
 		if path.Ext(name) != ".md" || strings.HasPrefix(name, "internals/") || slices.Contains(references, name) {
 			continue
@@ -39,8 +47,11 @@ func TestGuidesAreShortAndEndWithTheirExceptions(t *testing.T) {
 		if len(page) > maxBytes {
 			t.Errorf("docs/%s has %d bytes; keep it to %d, by cutting cases that an error explains", name, len(page), maxBytes)
 		}
-		if _, rest, _ := strings.Cut(page, exceptions); strings.Contains(rest, "\n## ") {
-			t.Errorf("docs/%s has a section after its exceptions", name)
+		if strings.HasPrefix(name, "upgrading/") || slices.Contains(withoutExceptions, name) {
+			continue
+		}
+		if last := max(0, strings.LastIndex(page, "\n## ")); !exceptions.MatchString(page[last:]) {
+			t.Errorf("docs/%s must end with the section Limits and exceptions", name)
 		}
 	}
 }
