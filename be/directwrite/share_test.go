@@ -99,7 +99,7 @@ func (s *slowStore) TxnCommit(ctx context.Context, l *write.TxnLoad) (write.TxnR
 
 // sender describes a request. Its user is root unless it names one.
 type sender struct {
-	body, user, host, mode string
+	body, user, host, mode, protocol string
 	// hangsUp, unless it is 0, is how long the sender waits.
 	hangsUp time.Duration
 }
@@ -148,7 +148,7 @@ func (from sender) write(ctx context.Context, s *Service, port int) (a answer) {
 	defer cancel()
 	start := time.Now()
 	err := s.Write(ctx, &Request{
-		Head:   &bepb.DirectHead{User: cmp.Or(from.user, "root"), Client: from.client(port), Mode: from.mode, Length: int64(len(from.body))},
+		Head:   &bepb.DirectHead{User: cmp.Or(from.user, "root"), Client: from.client(port), Mode: from.mode, Protocol: from.protocol, Length: int64(len(from.body))},
 		Body:   strings.NewReader(from.body),
 		Decode: func(b *record.Batch) error { return influx.Decode(b, time.Nanosecond, time.Now()) },
 		Done: func(b *record.Batch) {
@@ -196,6 +196,7 @@ func TestSharedLoads(t *testing.T) {
 		{name: "a host without the privilege", odd: sender{body: "m v=5i", host: "10.0.0.9"}, loads: "1 2", answer: "denied"},
 		{name: "another user", odd: sender{body: "m v=5i", user: "u"}, loads: "1 2, 5", answer: "g"},
 		{name: "another mode", odd: sender{body: "m v=5i", mode: "sync_mode"}, loads: "1 2, 5", answer: "g"},
+		{name: "another protocol", odd: sender{body: "m v=5i", protocol: "otlp"}, loads: "1 2, 5", answer: "g"},
 		{name: "an open quote", odd: sender{body: "m v=5i\nm v=\"open"}, loads: "1 2, 5", answer: "gb"},
 		{name: "a type conflict", odd: sender{body: "m v=t\nm v=5i"}, loads: "1 2, 5", answer: "bg"},
 		{name: "a value out of range", odd: sender{body: "m v=5i\nm v=9999999999i"}, loads: "1, 2, 5", answer: "gb"},
@@ -207,6 +208,15 @@ func TestSharedLoads(t *testing.T) {
 			alter: func(t *meta.Table) { t.Props.GroupCommitDataBytes = 400 },
 		},
 		{name: "a unique key", alter: keyed, odd: sender{body: "m v=5i"}, loads: "1 5 2", answer: "g"},
+		{
+			name: "a tag outside the key", columns: "v INT, room VARCHAR(9)", odd: sender{body: "m v=5i"}, loads: "1, 2, 5", answer: "g",
+			alter: func(t *meta.Table) {
+				keyed(t)
+				room := &t.Columns[2]
+				room.Key = false
+				t.ColumnClaims = []meta.Claim{{ColumnID: room.UniqueID, Name: room.Name, Sent: room.Name, Tag: true}}
+			},
+		},
 		{
 			name: "a key with the time of arrival", columns: "v INT, arrived DATETIME(6) DEFAULT CURRENT_TIMESTAMP(6)", alter: keyed,
 			odd: sender{body: "m v=5i"}, loads: "1, 2, 5", answer: "g",
