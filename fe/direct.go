@@ -49,7 +49,7 @@ const (
 	// directTries is how many backends are offered a small body.
 	directTries = 3
 	// tinyTurn is how long one backend gets all bodies of at most firstPiece bytes.
-	tinyTurn = 5 * time.Millisecond
+	tinyTurn = 250 * time.Millisecond
 )
 
 // passDirect has the backends take turns: only the body says which tables a request is for.
@@ -79,7 +79,8 @@ func (n *Node) passDirect(ctx context.Context, h *bepb.DirectHead, body io.Reade
 	}
 	reply, err := n.sendSmall(ctx, be, h, start.B)
 	for try := 1; try < directTries && doriserr.Is(err, doriserr.NotAdmitted) && ctx.Err() == nil; try++ {
-		if be, err = n.directBackend(ctx); err == nil {
+		n.endTurnOf(be)
+		if be, err = n.backendFor(ctx, h.Length); err == nil {
 			reply, err = n.sendSmall(ctx, be, h, start.B)
 		}
 	}
@@ -93,12 +94,13 @@ type backendTurn struct {
 }
 
 // backendFor chooses the backend for a body of some length. Tiny bodies that arrive together go to the same one, where they
-// can share a load. If each went to the next backend, a large cluster would share none.
+// share loads and fsyncs. If each went to the next backend, a large cluster would share none.
 func (n *Node) backendFor(ctx context.Context, length int64) (*meta.Backend, error) {
 	if length < 0 || length > firstPiece {
 		return n.directBackend(ctx)
 	}
-	if turn := n.tinyWrites.Load(); turn != nil && time.Now().Before(turn.until) {
+	turn := n.tinyWrites.Load()
+	if turn != nil && time.Now().Before(turn.until) && n.router.Suspects()[turn.be.ID] == fepb.Suspicion_SOUND {
 		return turn.be, nil
 	}
 	be, err := n.directBackend(ctx)
@@ -106,6 +108,13 @@ func (n *Node) backendFor(ctx context.Context, length int64) (*meta.Backend, err
 		n.tinyWrites.Store(&backendTurn{be, time.Now().Add(tinyTurn)})
 	}
 	return be, err
+}
+
+// endTurnOf lets the next backend have the tiny bodies, if be has them now.
+func (n *Node) endTurnOf(be *meta.Backend) {
+	if turn := n.tinyWrites.Load(); turn != nil && turn.be.ID == be.ID {
+		n.tinyWrites.CompareAndSwap(turn, nil)
+	}
 }
 
 func (n *Node) directBackend(ctx context.Context) (*meta.Backend, error) {

@@ -32,7 +32,7 @@ const WitnessService = "witness"
 
 // keepWorkers is how many goroutines of a connection wait for its next calls: a
 // new one would have to grow its stack again in each call.
-const keepWorkers = 64
+const keepWorkers = 512
 
 // Request is a call that a server has received. Answer answers it, once.
 type Request[R proto.Message] struct {

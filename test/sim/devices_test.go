@@ -212,3 +212,38 @@ func TestAFrontendKeepsABurstTogether(t *testing.T) {
 		}
 	})
 }
+
+// The frontend has not yet heard that the backend whose turn it is has died.
+func TestADeadBackendLosesItsTurn(t *testing.T) {
+	simulate(t, automatic, func(c *cluster) {
+		c.createMeasurement("m", "DUPLICATE")
+		cl := c.client()
+		var mu sync.Mutex
+		var served []*node
+		c.whenever(event{kind: reply, name: peer.DirectService}, func(o *op) {
+			mu.Lock()
+			defer mu.Unlock()
+			served = append(served, o.node)
+		})
+		takeServed := func() []*node {
+			mu.Lock()
+			defer mu.Unlock()
+			nodes := slices.Compact(served)
+			served = nil
+			return nodes
+		}
+		for range c.be {
+			time.Sleep(time.Second)
+			takeServed()
+			cl.mustSendLines(c.fe[0], "") // no other backend takes part, so the turn is far from over
+		}
+		takeServed()[0].kill()
+		time.Sleep(10 * time.Millisecond)
+		for range 6 {
+			cl.mustSendLines(c.fe[0], "")
+		}
+		if nodes := takeServed(); len(nodes) != 1 {
+			c.problem("the backends changed %d times", len(nodes)-1)
+		}
+	})
+}
