@@ -4,14 +4,20 @@ import (
 	"context"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"dorisgo/be/catalog"
 	berpc "dorisgo/be/rpc"
+	"dorisgo/internal/probe"
 	"dorisgo/meta"
 	"dorisgo/router"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
 )
+
+// farPing is the round trip from which the way to a table's backend costs an async sender more than a group in its own
+// zone costs the cluster. The zones of one region are less than 2 ms apart.
+const farPing = 10 * time.Millisecond
 
 // forwarder implements write.Forwarder. It routes as the frontends do, by this backend's catalog, the leader's answers
 // to its heartbeats, and its own pings. It is safe for concurrent use.
@@ -20,6 +26,8 @@ type forwarder struct {
 	router     router.Router
 	backends   atomic.Pointer[[]router.Backend]
 	leaderZone atomic.Pointer[string]
+	// far has the backends whose last ping took at least farPing. A wrong entry only adds commits, until the next ping.
+	far atomic.Pointer[map[int64]bool]
 }
 
 // Route implements write.Forwarder.
@@ -39,10 +47,26 @@ func (f *forwarder) Route(t *meta.Table, async bool, refused []int64) int64 {
 	table := router.TableOf(t, zone)
 	table.Here = f.peers.Self
 	id, err := f.router.Group(table, backends)
+	if err == nil && async && !table.OneBE && f.isFar(id) {
+		table.Zone = zoneOf(f.peers.Self, backends)
+		id, err = f.router.Group(table, backends)
+	}
 	if err != nil {
 		return 0
 	}
 	return id
+}
+
+func (f *forwarder) isFar(id int64) bool {
+	far := f.far.Load()
+	return far != nil && (*far)[id]
+}
+
+func zoneOf(id int64, backends []router.Backend) string {
+	if i := slices.IndexFunc(backends, func(b router.Backend) bool { return b.ID == id }); i >= 0 {
+		return backends[i].Zone
+	}
+	return ""
 }
 
 // Load implements write.Forwarder.
@@ -69,13 +93,17 @@ func (f *forwarder) noteReply(r *fepb.HeartbeatReply) {
 	f.leaderZone.Store(&r.LeaderZone)
 }
 
-// noteLinks avoids the backends that do not answer this one, although the leader may reach them.
-func (f *forwarder) noteLinks(links map[int64]*bepb.Probe) {
-	silent := router.Suspects{}
+// noteLinks avoids the backends that do not answer this one, although the leader may reach them, and notes the far ones.
+func (f *forwarder) noteLinks(links map[int64]probe.Reading[*bepb.Vitals]) {
+	silent, far := router.Suspects{}, map[int64]bool{}
 	for id, link := range links {
 		if link.Silent {
 			silent.Raise(id, fepb.Suspicion_SILENT)
 		}
+		if link.Took >= farPing {
+			far[id] = true
+		}
 	}
 	f.router.Avoid(silent)
+	f.far.Store(&far)
 }

@@ -54,7 +54,7 @@ func (n *Node) watchVitals(ctx context.Context, backends *berpc.Peers) {
 		readings := peers.Poll(ctx, others)
 		n.giveUpOnStuck(stuck, readings)
 		v.Peers, v.BestPeerUs = troubled(readings)
-		n.forwarder.noteLinks(v.Peers)
+		n.forwarder.noteLinks(readings)
 		v.Frontends, _ = troubled(frontends.Poll(ctx, addrs))
 		for d, r := range disks.Poll(ctx, dirs) {
 			v.Disks[strings.ToValidUTF8(d.Dir, "?")] = probeOf(r)

@@ -7,4 +7,8 @@ var directMutations = []mutation{
 	{"labels-before-samples: bad labels make bad samples", "be/directwrite/series.go", `prometheus.RejectOrphans(b)`, ``, "test/testcluster", "TestPrometheus"},
 	{"table-leases: a change of documents sees those before it", "be/directwrite/change.go", `c.own[key]; ok`, `c.own[key]; ok && false`, "test/testcluster", "TestDocumentsAndKeys"},
 	{"table-leases: rows that do not fit their key meet the stored ones", "be/directwrite/change.go", `return c.existing[key]`, `return write.KeyedRow{}`, "test/testcluster", "TestGuardedKeys"},
+	{"shared-loads: guarded rows stay out", "be/directwrite/share.go", ` && p.newGuard() == nil`, ``, "be/directwrite", "TestSharedLoads"},
+	{"shared-loads: one protocol", "be/directwrite/share.go", `d.head.User, d.head.Protocol, mode`, `d.head.User, "", mode`, "be/directwrite", "TestSharedLoads"},
+	{"shared-loads: a refusal ends a backend's turn", "fe/direct.go", `n.endTurnOf(be)`, ``, "test/sim", "TestADeadBackendLosesItsTurn"},
+	{"forwarded-loads: not over a slow link", "be/forward.go", `link.Took >= farPing`, `link.Took >= 100*farPing`, "test/sim", "TestDirectWritesAvoidSlowLinks"},
 }

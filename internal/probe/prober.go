@@ -52,8 +52,9 @@ type Reading[A any] struct {
 	Narrow bool
 	// RoundTrip is 0 until enough answers have come.
 	RoundTrip time.Duration
-	// Answer is the last one.
+	// Answer is the last one, and Took is how long it took.
 	Answer A
+	Took   time.Duration
 }
 
 type tracker[A any] struct {
@@ -119,7 +120,7 @@ func (s *Prober[K, A]) listen(p *tracker[A]) {
 		}
 		p.pending, p.connected = nil, a.err == nil
 		if p.connected {
-			p.Answer = a.value
+			p.Answer, p.Took = a.value, a.took
 			p.measure(a.sample)
 			if p.large.answers >= 0 {
 				p.large.answers++

@@ -93,6 +93,40 @@ func TestTripsBetweenZones(t *testing.T) {
 	})
 }
 
+// An async line always needs one trip, for the copy of its WAL. Between near zones it takes another to meet the table's
+// other lines. The lines of a UNIQUE KEY table must meet in any case, to keep their order.
+func TestDirectWritesAvoidSlowLinks(t *testing.T) {
+	for _, tc := range []struct {
+		keyKind   string
+		apart     time.Duration
+		origins   int
+		mostTrips float64
+	}{
+		{"DUPLICATE", 25 * time.Millisecond, 3, 1.2},
+		{"DUPLICATE", time.Millisecond, 1, 2.5},
+		{"UNIQUE", 25 * time.Millisecond, 1, 2.5},
+	} {
+		t.Run(fmt.Sprint(tc.keyKind, " ", tc.apart), func(t *testing.T) {
+			s := distant
+			s.apart, s.interval = tc.apart, "auto"
+			simulate(t, s, func(c *cluster) {
+				c.createMeasurement("m", tc.keyKind)
+				time.Sleep(3 * time.Second) // for the first pings
+				cl := c.client()
+				for _, to := range c.be {
+					if got := c.trips(func() { cl.mustSendLines(to, "m n=1i") }); got > tc.mostTrips {
+						c.problem("a line through %s takes %.1f trips, want at most %.1f", to.name, got, tc.mostTrips)
+					}
+				}
+				time.Sleep(3 * time.Second)
+				if got := len(c.commitsOf("m").origins); got != tc.origins {
+					c.problem("%d backends have groups of the table, want %d", got, tc.origins)
+				}
+			})
+		})
+	}
+}
+
 // Each frontend gets one lease in each round, so an UPDATE waits for three leases of two or three trips, and not for six.
 func TestUpdatesFromAllZonesTakeTurns(t *testing.T) {
 	const clients, updates, mostTrips = 32, 8, 12
