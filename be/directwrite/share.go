@@ -26,7 +26,7 @@ const (
 	// maxTurn is how long a load holds up the next batch. Sharing saves little at fewer loads than this allows.
 	maxTurn = 10 * time.Millisecond
 	// enoughParts is the size at which a batch no longer waits for senders that write in a loop.
-	enoughParts = 64
+	enoughParts = 32
 )
 
 // queueKey is what the parts of a batch have in common. A table gets a new *meta.Table when it changes.
