@@ -159,7 +159,7 @@ func (q *queue) sealEarly() {
 	now := time.Now()
 	wait := min(lane.sealed.Add(pause).Sub(now), pauseCheck)
 	if q.usesBudget() {
-		wait = max(wait, t.commits.wait(now))
+		wait = max(wait, t.commits.wait(now, q.lastLoad, m.autoPause(t.id)))
 	}
 	if q.auto && q.loads < lane.expected && !q.hasHalf() {
 		wait = max(wait, lane.expectedBy.Sub(now))
@@ -208,7 +208,7 @@ func (q *queue) enterLane() {
 			q.sample = q.t.throttle.seal(q.work)
 		}
 		if q.usesBudget() {
-			q.t.commits.spend(q.sealedAt, q.t.m.autoPause(q.t.id))
+			q.t.commits.spend(q.sealedAt, q.t.m.autoPause(q.t.id), q.reason)
 		}
 	}
 }

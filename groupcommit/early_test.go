@@ -158,6 +158,53 @@ func TestAQuietTableSavesUpCommits(t *testing.T) {
 	})
 }
 
+// TestTheEndOfAStreamBorrowsACommit: the last rows of a stream do not wait for the pause, but a table that stops
+// again and again gets no more commits for that, and no group waits for longer than the longest pause.
+func TestTheEndOfAStreamBorrowsACommit(t *testing.T) {
+	tb := tableWithInterval(1, meta.AutoIntervalMs)
+	for _, tc := range []struct {
+		active         int
+		pause, longest time.Duration
+	}{
+		{1, 250 * ms, quietTime},
+		{20, time.Second, quietTime},
+		{30, 1500 * ms, time.Second},
+		{1000, maxAutoPause, maxAutoPause},
+	} {
+		bubble(t, func(t *testing.T) {
+			p := startPaced(t, func(o *Options) { o.ActiveTables = func() int { return tc.active } })
+			defer p.end()
+			var rows int64
+			stream := func(d time.Duration, each func(Ack)) Ack {
+				first := rows
+				rows += int64(d / ms)
+				return p.stream(tb, first, d, each)
+			}
+			const commitTime = 10 * ms
+			if took := p.untilCommitted(stream(2100*ms, nil)); took > tc.longest+commitTime {
+				t.Errorf("with a pause of %v, the last row took %v", tc.pause, took)
+			}
+			before, start := p.seals(SealAuto), time.Now()
+			for range 50 {
+				stream(10*ms, nil)
+				time.Sleep(2 * quietTime)
+			}
+			if got, most := p.seals(SealAuto)-before, int(time.Since(start)/tc.pause)+1; got > most {
+				t.Errorf("with a pause of %v, the bursts took %d commits, want at most %d", tc.pause, got, most)
+			}
+			opened := map[int64]time.Time{}
+			stream(2*maxAutoPause, func(ack Ack) {
+				if opened[ack.TxnID].IsZero() {
+					opened[ack.TxnID] = time.Now()
+				}
+				if age := time.Since(opened[ack.TxnID]); age > maxAutoPause+commitTime {
+					t.Fatalf("with a pause of %v, a group is open for %v", tc.pause, age)
+				}
+			})
+		})
+	}
+}
+
 // TestWhoeverWaitsIgnoresTheBudget: each case comes while its table has the longest pause.
 func TestWhoeverWaitsIgnoresTheBudget(t *testing.T) {
 	tb := tableWithInterval(1, meta.AutoIntervalMs)

@@ -22,6 +22,8 @@ type queue struct {
 	maxBytes int64
 	// next is when the group after this one should begin.
 	next time.Time
+	// lastLoad is when its newest load came.
+	lastLoad time.Time
 	// work is that of its loads, if it is async.
 	work int64
 	// overdue says that its interval has ended, and it waits for a commit to end.
@@ -120,6 +122,7 @@ func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
 	q.tokens.add(l.Token, before, l.Rows)
 	q.rows += int64(l.Rows)
 	q.grow(q.t.m, l.bytes())
+	q.lastLoad = now
 	if q.loads++; q.loads == 1 {
 		interval := min(q.interval, q.closes.Sub(now))
 		q.timer.Reset(interval)
