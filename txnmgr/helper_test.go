@@ -204,6 +204,12 @@ func (c *cluster) setAnswer(f func(ctx context.Context, be *meta.Backend, r *bep
 	c.mu.Unlock()
 }
 
+func (c *cluster) setRefuse(f func(meta.Command) error) {
+	c.mu.Lock()
+	c.refuse = f
+	c.mu.Unlock()
+}
+
 func (c *cluster) setLeads(leads bool) {
 	c.mu.Lock()
 	c.leads = leads

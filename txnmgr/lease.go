@@ -194,12 +194,12 @@ func (m *Manager) proposeInLine(ctx context.Context, c meta.Command, w *waiter, 
 
 // proposeAndHandOver proposes c. If that is the commit of a lease, the begin that waits for it goes into the same entry
 // of the log, so the tables pass to the next lease without a round trip. A begin that is refused there waits on.
+// Its waiter is woken like all others, by decide or by publishUnanswered.
 func (m *Manager) proposeAndHandOver(ctx context.Context, c meta.Command) (meta.Result, error) {
 	next := m.successor(c)
 	if next == nil {
 		return m.cfg.Node.Propose(ctx, c)
 	}
-	defer m.move()
 	return m.cfg.ProposeAndBegin(ctx, c, next)
 }
 

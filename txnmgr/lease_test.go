@@ -3,7 +3,6 @@ package txnmgr
 import (
 	"context"
 	"errors"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -59,56 +58,175 @@ func TestACommitWaitsForEarlierGroups(t *testing.T) {
 	}
 }
 
+// leaseLine is a leader that hands over leases, and the clients that ask it for them.
+type leaseLine struct {
+	*cluster
+	m *Manager
+	// begun gets each lease when its client does.
+	begun chan *txn.Txn
+	// handedTo has the labels of the begins that came with a commit.
+	handedTo string
+}
+
+func newLeaseLine(t *testing.T) *leaseLine {
+	l := &leaseLine{cluster: newCluster(t, 1), begun: make(chan *txn.Txn, 4)}
+	l.m = l.manager()
+	l.m.cfg.ProposeAndBegin = func(ctx context.Context, commit meta.Command, next *meta.BeginTxn) (meta.Result, error) {
+		l.handedTo += next.Label
+		defer func() { _, _ = l.apply(next) }() // only the state shows the outcome
+		return l.Propose(ctx, commit)
+	}
+	t.Cleanup(lead(l.m, 1))
+	return l
+}
+
+const testLeaseTime = 5 * time.Second
+
+// ask returns once a new client has its lease, or waits in line.
+func (l *leaseLine) ask(label string, uses ...txn.Use) {
+	begin := &meta.BeginTxn{
+		RequestID: [16]byte{label[0]}, DBID: l.table("t1").DBID, TableID: uses[0].TableID, Label: label, TimeoutMs: testLeaseTime.Milliseconds(), Uses: uses,
+	}
+	go func() {
+		if res, err := l.m.BeginLease(l.t.Context(), begin, time.Minute); err == nil {
+			l.begun <- res.Txn
+		} else if l.t.Context().Err() == nil {
+			l.t.Errorf("the begin of %s gives %v", label, err)
+		}
+	}()
+	synctest.Wait()
+}
+
+func (l *leaseLine) writes(table string) txn.Use {
+	return txn.Use{TableID: l.table(table).ID, SchemaVersion: 1}
+}
+
+func (l *leaseLine) reads(table string) txn.Use {
+	return txn.Use{TableID: l.table(table).ID, SchemaVersion: 1, Read: true}
+}
+
+// commit ends a lease without rows.
+func (l *leaseLine) commit(held *txn.Txn) {
+	l.t.Helper()
+	if _, err := l.m.Commit(l.t.Context(), &meta.CommitTxn{TxnID: held.ID}, time.Minute); err != nil {
+		l.t.Errorf("the commit of %s gives %v", held.Label, err)
+	}
+}
+
 // The first waiter's lease begins with the commit before it, and counts from about then.
 func TestACommitHandsOverItsLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t, 1)
-		table, m := c.table("t1"), c.manager()
-		var handedTo []string
-		m.cfg.ProposeAndBegin = func(ctx context.Context, commit meta.Command, next *meta.BeginTxn) (meta.Result, error) {
-			handedTo = append(handedTo, next.Label)
-			defer func() { _, _ = c.apply(next) }() // only the state shows the outcome
-			return c.Propose(ctx, commit)
-		}
-		defer lead(m, 1)()
-		leases := make(chan *txn.Txn, 3)
+		l := newLeaseLine(t)
 		for _, label := range []string{"a", "b", "c"} {
-			go func() {
-				res, err := m.BeginLease(t.Context(), &meta.BeginTxn{
-					RequestID: [16]byte{label[0]}, DBID: table.DBID, TableID: table.ID, Label: label, TimeoutMs: 5000,
-					Uses: []txn.Use{{TableID: table.ID, SchemaVersion: 1, Read: true}},
-				}, time.Minute)
-				if err != nil {
-					t.Error(err)
-				}
-				leases <- res.Txn
-			}()
-			synctest.Wait()
+			l.ask(label, l.reads("t1"))
 		}
-		c.mu.Lock()
-		c.refuse = func(command meta.Command) error {
+		l.setRefuse(func(command meta.Command) error {
 			if begin, ok := command.(*meta.BeginTxn); ok {
 				t.Errorf("the lease %s takes an entry of its own", begin.Label)
 			}
 			return nil
-		}
-		c.mu.Unlock()
+		})
 		for range 3 {
-			held := <-leases
+			held := <-l.begun
 			time.Sleep(3500 * time.Millisecond)
-			_, err := m.Commit(t.Context(), &meta.CommitTxn{TxnID: held.ID, Bases: []txn.Base{{Version: 9}}}, time.Minute)
+			_, err := l.m.Commit(t.Context(), &meta.CommitTxn{TxnID: held.ID, Bases: []txn.Base{{Version: 9}}}, time.Minute)
 			synctest.Wait()
-			if !doriserr.Is(err, doriserr.Conflict) || len(leases) > 0 {
-				t.Errorf("a wrong commit of %s gives %v, and begins %d leases", held.Label, err, len(leases))
+			if !doriserr.Is(err, doriserr.Conflict) || len(l.begun) > 0 {
+				t.Errorf("a wrong commit of %s gives %v, and begins %d leases", held.Label, err, len(l.begun))
 			}
-			if _, err := m.Commit(t.Context(), &meta.CommitTxn{TxnID: held.ID}, time.Minute); err != nil {
-				t.Errorf("the commit of %s gives %v", held.Label, err)
-			}
+			l.commit(held)
 		}
-		if got := strings.Join(handedTo, ""); got != "bbcc" {
-			t.Errorf("the commits came with the begins %q", got)
+		if l.handedTo != "bbcc" {
+			t.Errorf("the commits came with the begins %q", l.handedTo)
 		}
 	})
+}
+
+// The log holds up a tick for most of a lease's time. The ticks that catch up must not count against the next lease.
+func TestALateTickShortensNoLease(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const nearlyAll = testLeaseTime - 1500*time.Millisecond
+		l := newLeaseLine(t)
+		l.ask("a", l.reads("t1"))
+		l.ask("b", l.reads("t1"))
+		resumed := make(chan struct{})
+		l.setRefuse(func(command meta.Command) error {
+			if _, ok := command.(*meta.Tick); ok {
+				<-resumed
+			}
+			return nil
+		})
+		time.Sleep(nearlyAll)
+		l.commit(<-l.begun)
+		close(resumed)
+		next := <-l.begun
+		time.Sleep(nearlyAll)
+		l.commit(next)
+	})
+}
+
+// Of the waiters, only d wants a's table. But c has asked before d for another of d's tables, which b keeps from c alone.
+func TestAHandoverPassesNoEarlierWaiter(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLeaseLine(t)
+		l.ask("a", l.reads("t1"))
+		l.ask("b", l.writes("t2"))
+		l.ask("c", l.reads("t2"))
+		l.ask("d", l.reads("t1"), l.writes("t2"))
+		for _, want := range []string{"a", "b", "c", "d"} {
+			held := <-l.begun
+			if held.Label != want {
+				t.Fatalf("%s gets its lease before %s", held.Label, want)
+			}
+			l.commit(held)
+			synctest.Wait()
+		}
+	})
+}
+
+// The tables are locked from the handover on, so the next client must wait neither for a tick nor for a publish.
+func TestTheNextLeaseIsAnsweredAtOnce(t *testing.T) {
+	for _, tc := range []struct {
+		name string
+		rows bool
+		// unknown has the commit's caller give up just before the log decides.
+		unknown bool
+	}{
+		{name: "no rows"},
+		{name: "rows that are not published", rows: true},
+		{name: "an unknown outcome", unknown: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l := newLeaseLine(t)
+			l.setAnswer(func(ctx context.Context, _ *meta.Backend, _ *bepb.PublishRequest) error {
+				<-ctx.Done()
+				return ctx.Err()
+			})
+			commit := &meta.CommitTxn{}
+			if tc.rows {
+				commit = l.begin("t1")
+			}
+			if tc.unknown {
+				l.m.cfg.ProposeAndBegin = func(_ context.Context, commit meta.Command, next *meta.BeginTxn) (meta.Result, error) {
+					time.AfterFunc(time.Millisecond, func() {
+						l.do(commit)
+						l.do(next)
+					})
+					return meta.Result{}, doriserr.New(doriserr.Unknown, "no answer")
+				}
+			}
+			l.ask("a", l.reads("t1"))
+			l.ask("b", l.reads("t1"))
+			commit.TxnID = (<-l.begun).ID
+			if _, err := l.m.Commit(t.Context(), commit, 0); (err != nil) != tc.unknown {
+				t.Errorf("%s: the commit gives %v", tc.name, err)
+			}
+			time.Sleep(l.m.cfg.Tick / 10)
+			if len(l.begun) == 0 {
+				t.Errorf("%s: the next client still waits", tc.name)
+			}
+		})
+	}
 }
 
 // TestTablesBecomeVisibleTogether: an order has one table of a transaction. The other one
