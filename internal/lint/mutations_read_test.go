@@ -30,6 +30,13 @@ var readMutations = []mutation{
 	{"own-writes: strict does not continue", "fe/dispatch/own_writes.go", `!r.Strict && `, ``, "fe/dispatch", "TestWhatAReaderHears"},
 	{"all-writes: only a group without loads is empty", "groupcommit/flush.go", `case q.loads == 0:`, `case q.loads <= 1:`, "test/sim", "TestReadsSeeAllWrites"},
 	{"all-writes: no answer ends no wait", "fe/dispatch/all_writes.go", `return slices.Contains(empty, t.Label)`, `return empty == nil || slices.Contains(empty, t.Label)`, "test/sim", "TestReadsSeeAllWrites"},
+	{"all-writes: nor does a failed call", "fe/dispatch/all_writes.go", `labels, _ := d.Backends.Flush(ctx, be, &bepb.FlushRequest{TableId: from.table, Through: through[from]})`,
+		`labels, err := d.Backends.Flush(ctx, be, &bepb.FlushRequest{TableId: from.table, Through: through[from]})
+		for _, t := range txns {
+			if err != nil && t.State == txn.Prepare && t.Origin() == from.origin {
+				labels = append(labels, t.Label)
+			}
+		}`, "test/sim", "TestRandomFaults"},
 	{"all-writes: a dead origin fails the read", "fe/dispatch/all_writes.go", `return u.stranded
 		}
 		if !errors`, `return nil

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/rpc/peer"
 	"dorisgo/test/effort"
@@ -155,6 +157,9 @@ func (c *cluster) storm(rounds int, sum *tally) {
 	if !c.onlyDrawn {
 		steps = append(c.workload(modes), steps...)
 	}
+	if c.readsAll {
+		steps = append(steps, c.disturbFlush)
+	}
 	stop := c.work(steps)
 	defer func() { stop() }()
 	term, growIn := c.term(), c.random("moves").IntN(rounds+rounds/2)
@@ -268,6 +273,19 @@ func anyMessage(rng *rand.Rand) event {
 	return event{kind: oneOf(rng, request, reply), name: oneOf(rng, services...)}
 }
 
+// messageFault loses a message, resets its connection, or delays it.
+func messageFault(rng *rand.Rand) func(*op) {
+	late := upTo(rng, 10*time.Second)
+	return oneOf(rng, (*op).lose, func(o *op) { o.err = syscall.ECONNRESET }, func(o *op) { o.delay = late })
+}
+
+// disturbFlush is a step that hits a call of a reader of all writes. The faults of the rounds are too rare for that: once an origin
+// is down or cut off, the writes that readers look for go elsewhere.
+func (c *cluster) disturbFlush(ctx context.Context, _ *client, rng *rand.Rand) {
+	c.soon(rng, c.before, event{kind: oneOf(rng, request, request, reply), name: peer.FlushService}, messageFault(rng))
+	retry.Sleep(ctx, upTo(rng, 4*time.Second))
+}
+
 // soon waits for one of the next events of a kind. With faults around there may be none.
 func (c *cluster) soon(rng *rand.Rand, at func(int, event, func(*op)) *trigger, e event, action func(*op)) {
 	at(1+rng.IntN(3), e, action).within(3 * time.Second)
@@ -301,10 +319,7 @@ var faults = []func(*cluster, *rand.Rand){
 			c.stall(upTo(rng, 6*time.Second), n, c.others(n)...)
 		}
 	},
-	func(c *cluster, rng *rand.Rand) {
-		late := upTo(rng, 10*time.Second)
-		c.soon(rng, c.before, anyMessage(rng), oneOf(rng, (*op).lose, func(o *op) { o.err = syscall.ECONNRESET }, func(o *op) { o.delay = late }))
-	},
+	func(c *cluster, rng *rand.Rand) { c.soon(rng, c.before, anyMessage(rng), messageFault(rng)) },
 	func(c *cluster, rng *rand.Rand) { // a disk fails or hangs
 		late := upTo(rng, 5*time.Second)
 		hang := func(o *op) { o.delay = late }

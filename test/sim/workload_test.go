@@ -107,7 +107,13 @@ func (c *cluster) workload(modes []mode) []step {
 			_, _ = cl.readAll(c.ledger.lastAsyncKey())
 			retry.Sleep(ctx, upTo(rng, 2*time.Second))
 		}
-		steps = append(steps, readAll, readAll)
+		// This read finds a group with rows even if the interval is short. On the writer's connection, its own writes would hide a fault.
+		writeAndReadAll := func(ctx context.Context, cl *client, rng *rand.Rand) {
+			upsert(ctx, cl, rng)
+			cl.turn()
+			readAll(ctx, cl, rng)
+		}
+		steps = append(steps, readAll, writeAndReadAll)
 	}
 	if c.oldLevel == 0 || c.oldLevel >= 3 { // Routine Load needs level 3
 		k := c.feed(4, "")
