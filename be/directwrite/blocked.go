@@ -59,7 +59,7 @@ func (p *tablePart) outcomeOf(err error) record.Outcome {
 	return record.Mismatched
 }
 
-// markBlocked sets the outcome of the row that was just filtered, if the table is at fault. unplaced says that the row has no partition.
+// markBlocked marks the row that was just filtered as blocked, if the table is at fault. unplaced says that the row has no partition.
 func (d *partSource) markBlocked(row *record.Row, unplaced bool) {
 	if unplaced && !d.stored.Partitioning.Auto && d.deservesPartition(row) {
 		row.Outcome = record.NoPartition
@@ -69,8 +69,19 @@ func (d *partSource) markBlocked(row *record.Row, unplaced bool) {
 		required := !c.Nullable && c.Default == nil && !c.AutoIncrement
 		if required && d.isBeyondSenders(at, c) && load.IsMissing(d.fields[at]) && !slices.Contains(d.Places, at) {
 			row.Outcome = record.Mismatched
+			row.Reason += "; " + d.explainUnfilled(c) // the reason so far may be about another column
+			return
 		}
 	}
+}
+
+// explainUnfilled says what to do about a NOT NULL column that no sender fills.
+func (d *partSource) explainUnfilled(c *meta.Column) string {
+	text := "the NOT NULL column " + c.Name + " gets no value: make it nullable"
+	if c.Type.Kind == value.DateTime {
+		text += ", or name it " + d.table.Layout.Time + " if it is meant for the sender's time"
+	}
+	return text
 }
 
 // isBeyondSenders reports whether no sender would fill a column of the user's: either the protocol has fixed columns, or

@@ -86,11 +86,17 @@ func (f *fieldFiller) explainMisfit(row *record.Row, v record.Value) string {
 		row.Outcome = record.NotCreated
 		return fmt.Sprintf("cannot add column %s: %s", f.Name(f.stored, int(v.Column)), cmp.Or(f.refusal, "it was dropped meanwhile"))
 	}
-	if int(values[i].Column) < len(f.table.Layout.Columns) { // the protocol has chosen the value's type, not the sender
+	v = values[i]
+	c := &f.columns[f.Places[v.Column]]
+	reason := fmt.Sprintf("column_name[%s], field type conflict: the value is %s, and the column is %s", c.Name, v.Kind, strings.ToUpper(c.Type.String()))
+	switch {
+	case int(v.Column) < len(f.table.Layout.Columns):
 		row.Outcome = record.Mismatched
+		return reason + ": the protocol decides this column's type, so rename or drop the column"
+	case f.table.Columns[v.Column].Role == record.Tag:
+		return reason + ": a tag is always a string, so send it as a field, or change the column to VARCHAR"
 	}
-	c := &f.columns[f.Places[values[i].Column]]
-	return fmt.Sprintf("column_name[%s], field type conflict: the value is %s, and the column is %s", c.Name, values[i].Kind, strings.ToUpper(c.Type.String()))
+	return reason
 }
 
 // localTime returns the text of a row's time without a zone, which converts several times faster.

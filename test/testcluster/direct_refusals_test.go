@@ -127,6 +127,39 @@ func TestSendersRetryUntilAnOperatorActs(t *testing.T) {
 	}
 }
 
+// The answer to a point that does not fit its table names a cure, and that cure works.
+func TestAMisfitNamesItsCure(t *testing.T) {
+	t.Parallel()
+	c := startWith(t, directOptions(1, 1))
+	s, w := connect(t, c, 0), toFrontend(t, c, 0)
+	s.script("CREATE DATABASE d\nUSE d")
+	const (
+		tagCure  = "the column is INT: a tag is always a string, so send it as a field, or change the column to VARCHAR"
+		timeCure = "the NOT NULL column ts gets no value: make it nullable, or name it time if it is meant for the sender's time"
+		toText   = "ALTER TABLE m MODIFY COLUMN id VARCHAR(255)"
+	)
+	for _, tt := range []struct {
+		columns      string
+		status       int
+		answer, cure string
+	}{
+		{"time DATETIME NOT NULL, id INT", 400, tagCure, toText},
+		{"ts DATETIME NOT NULL, id INT", 503, tagCure + "; " + timeCure, "ALTER TABLE m RENAME COLUMN ts time\n" + toText},
+		{"ts DATETIME NOT NULL, id STRING", 503, timeCure, "ALTER TABLE m MODIFY COLUMN ts DATETIME NULL"},
+		{"time INT, id STRING", 503, "the column is INT: the protocol decides this column's type, so rename or drop the column", "ALTER TABLE m RENAME COLUMN time old"},
+	} {
+		s.exec("CREATE TABLE m (k INT, " + tt.columns + ", v DOUBLE) DUPLICATE KEY(k)")
+		w.want("/write?db=d", "m,id=7 v=1", tt.status, tt.answer)
+		s.script(tt.cure)
+		if strings.Contains(tt.cure, "MODIFY") {
+			s.jobEnds("SHOW ALTER TABLE COLUMN", "FINISHED")
+		}
+		w.want("/write?db=d", "m,id=7 v=1", 204, "")
+		s.want("SELECT id, v FROM m", "7,1")
+		s.exec("DROP TABLE m FORCE")
+	}
+}
+
 // A retry must neither repeat stored rows, nor be asked for rows that no operator would make room for.
 func TestBlockedRowsBesideOthers(t *testing.T) {
 	t.Parallel()
