@@ -30,6 +30,10 @@ func TestSetInVain(t *testing.T) {
 
 func TestDefaultInterval(t *testing.T) {
 	c := conf.DefaultFE()
+	// A struct tag cannot name a constant. Backends compare a table's interval with this one, to tell that nobody chose it.
+	if got := limits(c)().IntervalMs; got != meta.DefaultIntervalMs {
+		t.Errorf("group_commit_interval_ms_default_value is %d by default, and meta.DefaultIntervalMs is %d: change both", got, meta.DefaultIntervalMs)
+	}
 	for text, want := range map[string]int32{"auto": meta.AutoIntervalMs, "200": 200} {
 		err := c.Set("group_commit_interval_ms_default_value", text)
 		if got := limits(c)().IntervalMs; err != nil || got != want {
