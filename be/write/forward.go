@@ -111,7 +111,8 @@ type loadRates struct {
 	current, last map[int64]int
 }
 
-// add counts a load, and returns its table's count in this second or in the last one, whichever is higher.
+// add counts a load, and returns its table's count in the last whole second. The current second would mistake a
+// frontend's burst for a lasting rate, and each backend that gets such a burst would add a group.
 func (r *loadRates) add(tableID int64) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -123,7 +124,7 @@ func (r *loadRates) add(tableID int64) int {
 		r.second = now
 	}
 	r.current[tableID]++
-	return max(r.current[tableID], r.last[tableID])
+	return r.last[tableID]
 }
 
 // errSaturated sends a forwarded load on to another backend.
