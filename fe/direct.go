@@ -77,11 +77,17 @@ func (n *Node) passDirect(ctx context.Context, h *bepb.DirectHead, body io.Reade
 	if !whole {
 		return n.streamDirect(ctx, be, h, io.MultiReader(bytes.NewReader(start.B), body))
 	}
-	reply, err := n.sendSmall(ctx, be, h, start.B)
+	send := func() (*bepb.DirectReply, error) {
+		reply, err := n.sendSmall(ctx, be, h, start.B)
+		if err != nil && ctx.Err() == nil {
+			n.endTurnOf(be)
+		}
+		return reply, err
+	}
+	reply, err := send()
 	for try := 1; try < directTries && doriserr.Is(err, doriserr.NotAdmitted) && ctx.Err() == nil; try++ {
-		n.endTurnOf(be)
 		if be, err = n.backendFor(ctx, h.Length); err == nil {
-			reply, err = n.sendSmall(ctx, be, h, start.B)
+			reply, err = send()
 		}
 	}
 	return reply, err
@@ -100,7 +106,7 @@ func (n *Node) backendFor(ctx context.Context, length int64) (*meta.Backend, err
 		return n.directBackend(ctx)
 	}
 	turn := n.tinyWrites.Load()
-	if turn != nil && time.Now().Before(turn.until) && n.router.Suspects()[turn.be.ID] == fepb.Suspicion_SOUND {
+	if turn != nil && time.Now().Before(turn.until) && n.isFit(turn.be) {
 		return turn.be, nil
 	}
 	be, err := n.directBackend(ctx)
@@ -108,6 +114,10 @@ func (n *Node) backendFor(ctx context.Context, length int64) (*meta.Backend, err
 		n.tinyWrites.Store(&backendTurn{be, time.Now().Add(tinyTurn)})
 	}
 	return be, err
+}
+
+func (n *Node) isFit(be *meta.Backend) bool {
+	return n.router.Suspects()[be.ID] == fepb.Suspicion_SOUND && !n.router.Stopping(be.ID, be.BootEpoch)
 }
 
 // endTurnOf lets the next backend have the tiny bodies, if be has them now.

@@ -158,7 +158,7 @@ func TestAQuietTableSavesUpCommits(t *testing.T) {
 	})
 }
 
-// TestTheEndOfAStreamBorrowsACommit: the last rows of a stream do not wait for the pause, but a table that stops
+// TestTheEndOfAStreamBorrowsACommit: the last rows of a dense stream do not wait for a short pause, but a table that stops
 // again and again gets no more commits for that, and no group waits for longer than the longest pause.
 func TestTheEndOfAStreamBorrowsACommit(t *testing.T) {
 	tb := tableWithInterval(1, meta.AutoIntervalMs)

@@ -15,7 +15,9 @@ import (
 	"github.com/prometheus/prometheus/prompb"
 
 	"dorisgo/block"
+	"dorisgo/meta"
 	"dorisgo/rpc/peer"
+	"dorisgo/test/effort"
 )
 
 // deviceTable takes bursts of small direct writes, which share loads and are forwarded. It is in the database d, where
@@ -213,37 +215,55 @@ func TestAFrontendKeepsABurstTogether(t *testing.T) {
 	})
 }
 
-// The frontend has not yet heard that the backend whose turn it is has died.
+// The frontend has not yet noticed that a backend has died. If that is of an older release, the request is not sent again.
 func TestADeadBackendLosesItsTurn(t *testing.T) {
-	simulate(t, automatic, func(c *cluster) {
+	for level, mostFailures := range map[uint32]int{0: 0, meta.ForwardLevel - 1: 1} {
+		for victim := range 3 { // one of them has the turn
+			s := automatic
+			s.oldLevel = level
+			simulate(t, s, func(c *cluster) {
+				c.createMeasurement("m", "DUPLICATE")
+				cl := c.client()
+				cl.mustSendLines(c.fe[0], "") // with a row, a second backend would take part
+				c.be[victim].kill()
+				time.Sleep(10 * time.Millisecond)
+				failures := 0
+				for range 6 {
+					if !cl.sendLines(c.fe[0], "") {
+						failures++
+					}
+				}
+				if failures > mostFailures {
+					c.problem("at level %d, %d requests fail without backend %d", level, failures, victim)
+				}
+			})
+		}
+	}
+}
+
+// Each backend gets many loads during its turn, but too few in the long run to keep groups of its own.
+func TestTurnsDoNotSpreadATable(t *testing.T) {
+	effort.Needs(t, effort.Broad)
+	const backends, rate, seconds = 12, 1000, 3
+	s := automatic
+	s.delay, s.fsync = 30*time.Microsecond, 100*time.Microsecond // so that few requests share a load
+	simulate(t, s, func(c *cluster) {
+		for len(c.be) < backends {
+			c.addBackend()
+		}
+		c.until(time.Minute, "all nodes are up", c.up)
 		c.createMeasurement("m", "DUPLICATE")
 		cl := c.client()
-		var mu sync.Mutex
-		var served []*node
-		c.whenever(event{kind: reply, name: peer.DirectService}, func(o *op) {
-			mu.Lock()
-			defer mu.Unlock()
-			served = append(served, o.node)
-		})
-		takeServed := func() []*node {
-			mu.Lock()
-			defer mu.Unlock()
-			nodes := slices.Compact(served)
-			served = nil
-			return nodes
+		var senders sync.WaitGroup
+		for range rate * seconds {
+			senders.Go(func() { cl.mustSendLines(c.fe[0], "m n=1i") })
+			time.Sleep(time.Second / rate)
 		}
-		for range c.be {
-			time.Sleep(time.Second)
-			takeServed()
-			cl.mustSendLines(c.fe[0], "") // no other backend takes part, so the turn is far from over
-		}
-		takeServed()[0].kill()
-		time.Sleep(10 * time.Millisecond)
-		for range 6 {
-			cl.mustSendLines(c.fe[0], "")
-		}
-		if nodes := takeServed(); len(nodes) != 1 {
-			c.problem("the backends changed %d times", len(nodes)-1)
+		senders.Wait()
+		time.Sleep(3 * time.Second)
+		// In each second, one turn may go on into the next.
+		if log := c.commitsOf("m"); log.rows != rate*seconds || len(log.origins) > 1+seconds {
+			c.problem("%d backends took %d rows", len(log.origins), log.rows)
 		}
 	})
 }
