@@ -105,6 +105,9 @@ const ReadAllLevel = 7
 // CatalogLeaseLevel is the feature level from which every leader respects leases on the catalog.
 const CatalogLeaseLevel = 6
 
+// BusyLeaseLevel is the feature level from which a new leader expects such leases in a cluster without zones too.
+const BusyLeaseLevel = 7
+
 // SetLevel is the feature level from which all nodes know BITMAP and HLL.
 const SetLevel = 6
 

@@ -20,6 +20,8 @@ const (
 	// A follower renews its lease after each renewalPause, until the lease was unused for idleRenewals.
 	renewalPause = 100 * time.Millisecond
 	idleRenewals = 50
+	// A follower near the leader wants a lease only after busyUses in one pause. For fewer, its trips are cheaper than the wait of DDL.
+	busyUses = 100
 )
 
 // grants is the leader's side. Its zero value is ready, and it is safe for concurrent use.
@@ -72,11 +74,12 @@ func (g *grants) resume() {
 	g.changed = time.Now()
 }
 
-// hasLeases reports whether this cluster uses catalog leases. Without zones, the trip is cheaper than the wait of DDL.
+// hasLeases reports whether this cluster may use catalog leases.
 func (n *Node) hasLeases() (has bool) {
 	n.View(func(st *meta.State) {
 		all := st.Frontends()
-		has = st.FeatureLevel() >= meta.CatalogLeaseLevel && slices.ContainsFunc(all, func(f *meta.Frontend) bool { return f.Site.Zone != all[0].Site.Zone })
+		hasZones := slices.ContainsFunc(all, func(f *meta.Frontend) bool { return f.Site.Zone != all[0].Site.Zone })
+		has = st.FeatureLevel() >= meta.CatalogLeaseLevel && hasZones || st.FeatureLevel() >= meta.BusyLeaseLevel && len(all) > 1
 	})
 	return has
 }
@@ -92,10 +95,12 @@ type holder struct {
 	until atomic.Pointer[time.Time]
 	// used has room for one signal.
 	used chan struct{}
+	// uses counts those since the last renewal, up to about busyUses. Further ones write no shared memory.
+	uses atomic.Int32
 }
 
 // HasCatalogLease reports whether this node's State is current in all that meta.AffectsStatements covers.
-// A follower outside the leader's zone keeps a lease for as long as such calls continue.
+// A follower keeps a lease for as long as such calls continue, if they are many or the leader is in another zone.
 func (n *Node) HasCatalogLease() bool {
 	if n.ready.Load() != 0 {
 		return false
@@ -103,6 +108,9 @@ func (n *Node) HasCatalogLease() bool {
 	select {
 	case n.holder.used <- struct{}{}:
 	default:
+	}
+	if n.holder.uses.Load() < busyUses {
+		n.holder.uses.Add(1)
 	}
 	until, now := n.holder.until.Load(), time.Now()
 	// The monotonic clock stops while a machine is suspended, so check the wall clock too.
@@ -120,20 +128,21 @@ func (n *Node) keepLease() {
 				left = idleRenewals
 			}
 		}
-		if n.wantsLease() {
+		busy := n.holder.uses.Swap(0) >= busyUses
+		if n.wantsLease(busy) {
 			n.renewLease()
 		}
 		retry.Sleep(n.ctx, renewalPause)
 	}
 }
 
-func (n *Node) wantsLease() (far bool) {
+func (n *Node) wantsLease(busy bool) (wants bool) {
 	leaderID := n.Leader()
 	n.View(func(st *meta.State) {
 		self, leader := st.Frontend(n.id), st.Frontend(leaderID)
-		far = self != nil && leader != nil && self.Site.Zone != leader.Site.Zone
+		wants = self != nil && leader != nil && (self.Site.Zone != leader.Site.Zone || busy && st.FeatureLevel() >= meta.BusyLeaseLevel)
 	})
-	return far && n.cfg.AskLease != nil && n.hasLeases()
+	return wants && n.cfg.AskLease != nil && n.hasLeases()
 }
 
 func (n *Node) renewLease() {

@@ -64,6 +64,45 @@ func TestChangesHoldAtOnceOnLeasedFollowers(t *testing.T) {
 	}
 }
 
+// Without zones, only a busy follower gets a lease, and only if every possible leader would respect it.
+func TestABusyFollowerGetsALease(t *testing.T) {
+	for _, tc := range []struct {
+		name   string
+		level  uint32
+		every  time.Duration
+		leased bool
+	}{
+		{"busy", 0, 500 * time.Microsecond, true},
+		{"calm", 0, 5 * time.Millisecond, false},
+		{"busy, at an old level", meta.BusyLeaseLevel - 1, 500 * time.Microsecond, false},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			s := defaults
+			s.oldLevel = tc.level
+			simulate(t, s, func(c *cluster) {
+				holder, other := c.followers()[0], c.followers()[1]
+				hasLease := holder.frontend().Raft.HasCatalogLease
+				for _, leader := range []*node{c.leader(), other} {
+					for range time.Second / tc.every {
+						hasLease()
+						time.Sleep(tc.every)
+					}
+					if hasLease() != tc.leased {
+						c.problem("the follower's lease is %t", hasLease())
+					}
+					if leader != c.leader() {
+						c.handOver(leader)
+					}
+					c.propose(&meta.CreateRole{Name: leader.name})
+					if hasLease() {
+						c.problem("a lease has outlasted a change by %s", leader.name)
+					}
+				}
+			})
+		})
+	}
+}
+
 func TestALostLeaseDelaysOneChange(t *testing.T) {
 	simulate(t, distant, func(c *cluster) {
 		admin, holder := c.clientOf(c.leader()), c.followers()[0]
