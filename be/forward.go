@@ -71,9 +71,7 @@ func zoneOf(id int64, backends []router.Backend) string {
 
 // Load implements write.Forwarder.
 func (f *forwarder) Load(ctx context.Context, backendID int64, item *bepb.LoadItem) (*bepb.LoadReply, error) {
-	ctx, cancel := f.router.UntilSilent(ctx, backendID)
-	defer cancel()
-	return f.peers.Load(ctx, backendID, item)
+	return f.peers.Load(ctx, backendID, item, f.router.GiveUpOn(backendID))
 }
 
 // follow keeps the list of backends up to date until ctx ends.

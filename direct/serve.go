@@ -14,6 +14,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/audit"
+	"dorisgo/internal/lazyctx"
 	"dorisgo/internal/route"
 	"dorisgo/load/record"
 	"dorisgo/meta/priv"
@@ -53,8 +54,7 @@ func (rt *Route) Rule() *priv.Rule { return priv.For("FE BE " + rt.Pattern) }
 func (rt *Route) Handler(n *Node) http.HandlerFunc {
 	open := rt.Rule().Open()
 	return func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithTimeout(r.Context(), requestTime)
-		defer cancel()
+		ctx := lazyctx.WithTimeout(r.Context(), requestTime)
 		deadline, _ := ctx.Deadline()
 		_ = http.NewResponseController(w).SetReadDeadline(deadline) // without a connection no read blocks
 		body := r.Body

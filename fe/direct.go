@@ -161,9 +161,7 @@ func (n *Node) sendSmall(ctx context.Context, be *meta.Backend, h *bepb.DirectHe
 	if deadline, ok := ctx.Deadline(); ok {
 		r.TimeoutMs = max(time.Until(deadline).Milliseconds(), 1)
 	}
-	ctx, cancel := n.router.UntilSilent(ctx, be.ID)
-	defer cancel()
-	reply, err := n.Backends.WriteSmall(ctx, be, r)
+	reply, err := n.Backends.WriteSmall(ctx, be, r, n.router.GiveUpOn(be.ID))
 	switch {
 	case err == nil:
 		return reply, nil

@@ -93,7 +93,8 @@ import (
 //   - read_own_writes = all can be set globally, and leaves empty groups open;
 //   - a DELETE from a table of series raises its epoch, and labels wait for an overwrite of it;
 //   - partial updates may be the members of a draft, and pass no async group;
-//   - a restored partition keeps the time of its last write.
+//   - a restored partition keeps the time of its last write;
+//   - a busy follower may have a lease on the catalog, even in a cluster without zones.
 var FeatureLevel = 7 + uint32(len(trial))
 
 // ForwardLevel is the feature level from which a backend takes a small direct write in one message, and knows urgent loads.

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/lazyctx"
 	"dorisgo/internal/retry"
 )
 
@@ -158,7 +159,7 @@ func (n *Node) catchUp(ctx context.Context, strong, try bool) error {
 			return nil
 		}
 	}
-	bound, cancel := context.WithTimeout(ctx, catchUpBound)
+	bound, cancel := lazyctx.WithTimer(ctx, catchUpBound)
 	defer cancel()
 	var reason error
 	for {

@@ -2,14 +2,12 @@ package router
 
 import (
 	"cmp"
-	"context"
 	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"dorisgo/internal/retry"
 	"dorisgo/rpc/fepb"
 )
 
@@ -90,25 +88,15 @@ func (r *Router) Suspects() Suspects {
 	return nil
 }
 
-// silenceCheck is how often a call that is still under way looks whether its backend has fallen silent.
-const silenceCheck = 3 * time.Second
+// silentCall is how long a call waits for a backend that has fallen silent.
+const silentCall = 3 * time.Second
 
-// UntilSilent returns a context for a call to a backend. The context ends if the backend falls silent or breaks while the
-// call waits, which the connection would notice only after 15 s. A backend that was chosen in spite of that keeps its call.
-func (r *Router) UntilSilent(ctx context.Context, id int64) (context.Context, context.CancelFunc) {
-	silent := func() bool { return r.Suspects()[id] >= fepb.Suspicion_SILENT }
-	if silent() {
-		return ctx, func() {}
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	watch := time.AfterFunc(silenceCheck, func() { // most calls end before they need a goroutine
-		for ctx.Err() == nil && !silent() {
-			retry.Sleep(ctx, silenceCheck)
-		}
-		cancel()
-	})
-	return ctx, func() {
-		watch.Stop()
-		cancel()
+// GiveUpOn returns the test for giving up on a call to a backend that begins now. It holds if the backend falls silent or
+// breaks while the call waits, which the connection would notice only after 15 s. A backend that was chosen in spite of
+// that keeps its call.
+func (r *Router) GiveUpOn(id int64) func() bool {
+	start, wasSilent := time.Now(), r.Suspects()[id] >= fepb.Suspicion_SILENT
+	return func() bool {
+		return !wasSilent && time.Since(start) >= silentCall && r.Suspects()[id] >= fepb.Suspicion_SILENT
 	}
 }

@@ -93,13 +93,13 @@ func (p *Peers) PingLarge(ctx context.Context, id int64, padding []byte) error {
 }
 
 // Load gives a load to another backend. NotAdmitted means that the backend has stored nothing of it.
-func (p *Peers) Load(ctx context.Context, id int64, item *bepb.LoadItem) (*bepb.LoadReply, error) {
+func (p *Peers) Load(ctx context.Context, id int64, item *bepb.LoadItem, giveUp func() bool) (*bepb.LoadReply, error) {
 	to, err := p.node(id)
 	if err != nil {
 		return nil, doriserr.Wrap(doriserr.NotAdmitted, err, "the load was not sent")
 	}
 	reply := &bepb.LoadReply{}
-	err = p.Pool.Calls(to, peer.LoadService).CallIfReached(ctx, item, reply)
+	err = p.Pool.Calls(to, peer.LoadService).CallIfReached(ctx, item, reply, giveUp)
 	if peer.NotSent(err) {
 		return nil, doriserr.Wrap(doriserr.NotAdmitted, err, "the load was not sent to backend %d", id)
 	}

@@ -197,9 +197,9 @@ func (b *Backends) DirectWrite(ctx context.Context, be *meta.Backend) (bepb.Back
 }
 
 // WriteSmall runs a direct write whose whole body is in r. NotAdmitted means that the BE has stored nothing of it.
-func (b *Backends) WriteSmall(ctx context.Context, be *meta.Backend, r *bepb.DirectWriteRequest) (*bepb.DirectReply, error) {
+func (b *Backends) WriteSmall(ctx context.Context, be *meta.Backend, r *bepb.DirectWriteRequest, giveUp func() bool) (*bepb.DirectReply, error) {
 	reply := &bepb.DirectReply{}
-	err := b.pool.Calls(node(be), peer.DirectService).CallIfReached(ctx, r, reply)
+	err := b.pool.Calls(node(be), peer.DirectService).CallIfReached(ctx, r, reply, giveUp)
 	if peer.NotSent(err) {
 		return nil, doriserr.Wrap(doriserr.NotAdmitted, err, "the request was not sent")
 	}

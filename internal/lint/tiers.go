@@ -3,7 +3,7 @@ package lint
 // tiers lists the packages of each tier, lowest first. A package imports only
 // from lower tiers and from its own folder (the path up to the entry).
 var tiers = [][]string{
-	0: {"doriserr", "value", "conf", "rpc/metapb", "rpc/fepb", "rpc/bepb", "rpc/objectpb", "internal/bin", "internal/bitmap", "internal/buffer", "internal/egress", "internal/retry", "internal/pace", "internal/fsutil", "internal/fulltext", "internal/version", "internal/profiles", "internal/health", "internal/kube", "internal/machine", "internal/metric", "internal/probe", "internal/pulse", "internal/route", "internal/share", "internal/signer", "internal/spell", "internal/tcp", "internal/trust", "internal/turns", "helm"},
+	0: {"doriserr", "value", "conf", "rpc/metapb", "rpc/fepb", "rpc/bepb", "rpc/objectpb", "internal/bin", "internal/bitmap", "internal/buffer", "internal/egress", "internal/retry", "internal/lazyctx", "internal/pace", "internal/fsutil", "internal/fulltext", "internal/version", "internal/profiles", "internal/health", "internal/kube", "internal/machine", "internal/metric", "internal/probe", "internal/pulse", "internal/route", "internal/share", "internal/signer", "internal/spell", "internal/tcp", "internal/trust", "internal/turns", "helm"},
 	1: {"meta", "block", "rpc/peer", "rpc/schema", "rpc/outside", "internal/gossip", "internal/filestore", "internal/filesum", "internal/logmark"},
 	2: {"internal/orphan", "internal/iceberg", "internal/s3serve", "internal/autoid", "internal/forward", "query/duck", "sql", "raftfsm", "groupcommit/wal", "fe/reports", "router"},
 	3: {"internal/audit", "load", "groupcommit", "storage", "txnmgr", "fe/tabletsched", "query"},

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/lazyctx"
 	"dorisgo/internal/retry"
 )
 
@@ -51,7 +52,9 @@ type Calls struct {
 	backoff retry.Backoff
 	id      uint64
 	waiting map[uint64]waitingCall
-	wg      sync.WaitGroup
+	// check is what nextCheck returns, and nil while no timer runs.
+	check chan struct{}
+	wg    sync.WaitGroup
 }
 
 // waitingCall is a call without an answer.
@@ -83,17 +86,9 @@ func (c *Calls) Call(ctx context.Context, request, reply proto.Message) error {
 			return err
 		}
 	}
-	id, answer, err := c.expect(m, reply)
+	id, answer, err := c.send(ctx, m, request, reply)
 	if err != nil {
 		return err
-	}
-	err = m.Send(ctx, func(b []byte) ([]byte, error) {
-		b = binary.LittleEndian.AppendUint64(append(b, callMade), id)
-		return proto.MarshalOptions{}.MarshalAppend(b, request)
-	})
-	if err != nil {
-		c.forget(id)
-		return &notSentError{err}
 	}
 	select {
 	case err := <-answer:
@@ -102,6 +97,23 @@ func (c *Calls) Call(ctx context.Context, request, reply proto.Message) error {
 		c.giveUp(m, id)
 		return ctx.Err()
 	}
+}
+
+// send returns the id of a call and the channel of its answer. After an error, the request has not left.
+func (c *Calls) send(ctx context.Context, m *Messages, request, reply proto.Message) (uint64, chan error, error) {
+	id, answer, err := c.expect(m, reply)
+	if err != nil {
+		return 0, nil, err
+	}
+	err = m.Send(ctx, func(b []byte) ([]byte, error) {
+		b = binary.LittleEndian.AppendUint64(append(b, callMade), id)
+		return proto.MarshalOptions{}.MarshalAppend(b, request)
+	})
+	if err != nil {
+		c.forget(id)
+		return 0, nil, &notSentError{err}
+	}
+	return id, answer, nil
 }
 
 // notSentError is the error of a request that the peer never gets.
@@ -117,22 +129,61 @@ func (c *Calls) Open(ctx context.Context) error {
 	return nil
 }
 
-// reachTime is how long CallIfReached waits for a connection.
-const reachTime = time.Second
+const (
+	// CallIfReached waits for a connection for reachTime, and behind the connection's other messages for queueTime.
+	reachTime, queueTime = time.Second, 5 * time.Second
+	// checkEvery is how often it checks whether to go on waiting for the answer.
+	checkEvery = 100 * time.Millisecond
+)
 
-// CallIfReached is Call for a request that another peer could take, and that should not wait long for a connection.
-func (c *Calls) CallIfReached(ctx context.Context, request, reply proto.Message) error {
-	c.mu.Lock()
-	connected := c.conn != nil
-	c.mu.Unlock()
-	if !connected {
-		reach, cancel := context.WithTimeout(ctx, reachTime)
-		defer cancel()
-		if err := c.Open(reach); err != nil {
+// CallIfReached is Call for a request that another peer could take, and that should not wait long before it leaves. If
+// giveUp returns true while it waits for the answer, the error is Unknown.
+//
+// It notices the end of ctx up to 100 ms late. Its requests are many and small, so they share one timer for both checks:
+// a timer and a context for each would cost as much as the rest of the call.
+func (c *Calls) CallIfReached(ctx context.Context, request, reply proto.Message, giveUp func() bool) error {
+	if c.pipe != nil { // a handler in this process ends with ctx
+		return c.Call(ctx, request, reply)
+	}
+	m, err := c.connect(lazyctx.WithTimeout(ctx, reachTime))
+	if err != nil {
+		return &notSentError{err}
+	}
+	id, answer, err := c.send(lazyctx.WithTimeout(ctx, queueTime), m, request, reply)
+	if err != nil {
+		return err
+	}
+	for {
+		select {
+		case err := <-answer:
+			return err
+		case <-c.nextCheck():
+		}
+		err := ctx.Err()
+		if err == nil && giveUp() {
+			err = doriserr.New(doriserr.Unknown, "the node has fallen silent")
+		}
+		if err != nil {
+			c.giveUp(m, id)
 			return err
 		}
 	}
-	return c.Call(ctx, request, reply)
+}
+
+// nextCheck returns a channel that is closed within checkEvery.
+func (c *Calls) nextCheck() <-chan struct{} {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.check == nil {
+		c.check = make(chan struct{})
+		time.AfterFunc(checkEvery, func() {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			close(c.check)
+			c.check = nil
+		})
+	}
+	return c.check
 }
 
 // NotSent reports whether err is that of a call whose request surely reached no handler:

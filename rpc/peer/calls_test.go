@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/retry"
 	"dorisgo/rpc/bepb"
 )
 
@@ -117,6 +118,37 @@ func TestGivingUpEndsTheHandler(t *testing.T) {
 			t.Errorf("got %v", err)
 		}
 	})
+}
+
+// TestTheEndsOfCallIfReached: a call that gives up ends its handler too.
+func TestTheEndsOfCallIfReached(t *testing.T) {
+	for name, tt := range map[string]struct {
+		answer, timeout, giveUp, lasts time.Duration
+		want                           func(error) bool
+	}{
+		"a late answer": {time.Second, time.Hour, time.Hour, time.Second, func(err error) bool { return err == nil }},
+		"a timeout":     {time.Hour, 250 * time.Millisecond, time.Hour, 3 * checkEvery, func(err error) bool { return errors.Is(err, context.DeadlineExceeded) }},
+		"a silent peer": {time.Hour, time.Hour, 150 * time.Millisecond, 2 * checkEvery, func(err error) bool { return doriserr.Is(err, doriserr.Unknown) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				start, ended := time.Now(), make(chan struct{})
+				c, _, _ := serveCalls(t, func(ctx context.Context, _ *bepb.LoadItem) (proto.Message, error) {
+					defer close(ended)
+					retry.Sleep(ctx, tt.answer)
+					return nil, nil
+				})
+				c.pipe = nil // as for a peer in another process
+				ctx, cancel := context.WithTimeout(t.Context(), tt.timeout)
+				defer cancel()
+				err := c.CallIfReached(ctx, &bepb.LoadItem{}, nil, func() bool { return time.Since(start) >= tt.giveUp })
+				<-ended
+				if !tt.want(err) || NotSent(err) || time.Since(start) != tt.lasts {
+					t.Errorf("it ends after %v with %v", time.Since(start), err)
+				}
+			})
+		})
+	}
 }
 
 // TestABrokenCallIsUnknown: what was sent and not answered may be done; the next
