@@ -26,7 +26,7 @@ const (
 	maxForwardBytes = 1 << 20
 	// forwardTries is how many backends are asked before a load stays here.
 	forwardTries = 2
-	// maxForwardRate is how many loads of a table a backend forwards in a second. The calls for more would cost more than its own commits.
+	// maxForwardRate is the loads of a table in the last second above which a backend keeps them. Their calls would cost more than its own commits.
 	maxForwardRate = 200
 )
 

@@ -142,7 +142,7 @@ const (
 // It notices the end of ctx up to 100 ms late. Its requests are many and small, so they share one timer for both checks:
 // a timer and a context for each would cost as much as the rest of the call.
 func (c *Calls) CallIfReached(ctx context.Context, request, reply proto.Message, giveUp func() bool) error {
-	if c.pipe != nil { // a handler in this process ends with ctx
+	if c.pipe != nil && c.pipe.allowsDirect { // the handler runs on this goroutine, and ends with ctx
 		return c.Call(ctx, request, reply)
 	}
 	m, err := c.connect(lazyctx.WithTimeout(ctx, reachTime))

@@ -138,7 +138,6 @@ func TestTheEndsOfCallIfReached(t *testing.T) {
 					retry.Sleep(ctx, tt.answer)
 					return nil, nil
 				})
-				c.pipe = nil // as for a peer in another process
 				ctx, cancel := context.WithTimeout(t.Context(), tt.timeout)
 				defer cancel()
 				err := c.CallIfReached(ctx, &bepb.LoadItem{}, nil, func() bool { return time.Since(start) >= tt.giveUp })
