@@ -1,37 +1,20 @@
 package main
 
 import (
-	"flag"
-	"fmt"
 	"os"
 	"regexp"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
 )
 
-var update = flag.Bool("update", false, "write the commands in docs/tool.md")
-
-// TestPageIsCurrent: the table of commands in docs/tool.md is made of their help.
-func TestPageIsCurrent(t *testing.T) {
-	const path, heading = "../../docs/tool.md", "\n## Commands\n"
-	page, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, commands, ok := strings.Cut(string(page), heading)
-	if !ok {
-		t.Fatalf("docs/tool.md has no heading %q", strings.TrimSpace(heading))
-	}
-	want := commandPage(t)
-	if *update {
-		if err := os.WriteFile(path, []byte(text+heading+want), 0o644); err != nil {
-			t.Fatal(err)
+// TestEachCommandHasHelp: the manual leaves it to --help to describe the commands.
+func TestEachCommandHasHelp(t *testing.T) {
+	for _, c := range leaves(root()) {
+		if c.Short == "" || c.Example == "" {
+			t.Errorf("%s: its help needs a line about it and an example", c.CommandPath())
 		}
-	} else if commands != want {
-		t.Error("docs/tool.md differs from the commands; run go test ./cmd/dorisgo -run TestPageIsCurrent -update")
 	}
 }
 
@@ -71,25 +54,4 @@ func leaves(c *cobra.Command) (all []*cobra.Command) {
 		}
 	}
 	return all
-}
-
-func commandPage(t *testing.T) string {
-	var b strings.Builder
-	b.WriteString("\n| `dorisgo` | does | subcommands |\n|---|---|---|\n")
-	for _, top := range root().Commands() {
-		if top.Hidden {
-			continue
-		}
-		var names []string
-		for _, c := range leaves(top) {
-			if c.Short == "" || c.Example == "" {
-				t.Errorf("%s: its help needs a line about it and an example", c.CommandPath())
-			}
-			if c != top {
-				names = append(names, "`"+c.Name()+"`")
-			}
-		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", top.Name(), top.Short, strings.Join(names, ", "))
-	}
-	return b.String()
 }
