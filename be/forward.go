@@ -26,8 +26,11 @@ type forwarder struct {
 	router     router.Router
 	backends   atomic.Pointer[[]router.Backend]
 	leaderZone atomic.Pointer[string]
-	// far has the backends whose last ping took at least farPing. A wrong entry only adds commits, until the next ping.
+	// far has the backends of whose last two pings one took at least farPing. A wrong entry only adds commits, whereas
+	// a missing one delays every sender, so one quick ping does not remove it.
 	far atomic.Pointer[map[int64]bool]
+	// lastPings belongs to the caller of noteLinks.
+	lastPings map[int64]time.Duration
 }
 
 // Route implements write.Forwarder.
@@ -94,14 +97,17 @@ func (f *forwarder) noteReply(r *fepb.HeartbeatReply) {
 // noteLinks avoids the backends that do not answer this one, although the leader may reach them, and notes the far ones.
 func (f *forwarder) noteLinks(links map[int64]probe.Reading[*bepb.Vitals]) {
 	silent, far := router.Suspects{}, map[int64]bool{}
+	pings := make(map[int64]time.Duration, len(links))
 	for id, link := range links {
 		if link.Silent {
 			silent.Raise(id, fepb.Suspicion_SILENT)
 		}
-		if link.Took >= farPing {
+		pings[id] = link.Took
+		if max(link.Took, f.lastPings[id]) >= farPing {
 			far[id] = true
 		}
 	}
 	f.router.Avoid(silent)
 	f.far.Store(&far)
+	f.lastPings = pings
 }

@@ -10,5 +10,5 @@ var directMutations = []mutation{
 	{"shared-loads: guarded rows stay out", "be/directwrite/share.go", ` && p.newGuard() == nil`, ``, "be/directwrite", "TestSharedLoads"},
 	{"shared-loads: one protocol", "be/directwrite/share.go", `d.head.User, d.head.Protocol, mode`, `d.head.User, "", mode`, "be/directwrite", "TestSharedLoads"},
 	{"shared-loads: an error ends a backend's turn", "fe/direct.go", `n.endTurnOf(be)`, ``, "test/sim", "TestADeadBackendLosesItsTurn"},
-	{"forwarded-loads: not over a slow link", "be/forward.go", `link.Took >= farPing`, `link.Took >= 100*farPing`, "test/sim", "TestDirectWritesAvoidSlowLinks"},
+	{"forwarded-loads: not over a slow link", "be/forward.go", `) >= farPing`, `) >= 100*farPing`, "test/sim", "TestDirectWritesAvoidSlowLinks"},
 }
