@@ -76,7 +76,7 @@ func TestSendersRetryUntilAnOperatorActs(t *testing.T) {
 		columns = "name VARCHAR(1024), id BIGINT, TIME DATETIME(3) WITH LOCAL TIME ZONE NOT NULL, value DOUBLE, histogram STRING"
 	)
 	counts := map[string]int{}
-	for i, tt := range []struct{ protocols, harm, answer, reason, cure string }{
+	for i, tt := range []struct{ protocols, harm, answer, reason, fix string }{
 		{"prometheus", "ALTER TABLE TBL DROP COLUMN histogram", "needs the column histogram", "table_mismatch", "ALTER TABLE TBL ADD COLUMN histogram STRING"},
 		{"prometheus", "ALTER TABLE TBL RENAME COLUMN value reading", "needs the column value", "table_mismatch", "ALTER TABLE TBL RENAME COLUMN reading value"},
 		{all, "DROP TABLE TBL\nCREATE VIEW TBL AS SELECT 1", "is a view", "cannot_create", "DROP VIEW TBL"},
@@ -114,7 +114,7 @@ func TestSendersRetryUntilAnOperatorActs(t *testing.T) {
 					t.Errorf("the counter is at %q, want %d", got, counts[r.protocol+tt.reason])
 				}
 				s.awaitNotices(1, fill("direct writes to table DB.TBL keep being refused .*")+regexp.QuoteMeta(tt.answer))
-				s.script(fill(tt.cure))
+				s.script(fill(tt.fix))
 				r.send(w, db, time.Now(), r.stored, "")
 				s.want(fill("SELECT count(*) FROM TBL"), "1")
 				if kept := s.outcome(fill("SELECT count(*) FROM TBL$rejected")); kept != "[0]" && !strings.Contains(kept, "$rejected") {
@@ -127,31 +127,31 @@ func TestSendersRetryUntilAnOperatorActs(t *testing.T) {
 	}
 }
 
-// The answer to a point that does not fit its table names a cure, and that cure works.
-func TestAMisfitNamesItsCure(t *testing.T) {
+// The answer to a point that does not fit its table names a fix, and that fix works.
+func TestAMisfitNamesItsFix(t *testing.T) {
 	t.Parallel()
 	c := startWith(t, directOptions(1, 1))
 	s, w := connect(t, c, 0), toFrontend(t, c, 0)
 	s.script("CREATE DATABASE d\nUSE d")
 	const (
-		tagCure  = "the column is INT: a tag is always a string, so send it as a field, or change the column to VARCHAR"
-		timeCure = "the NOT NULL column ts gets no value: make it nullable, or name it time if it is meant for the sender's time"
-		toText   = "ALTER TABLE m MODIFY COLUMN id VARCHAR(255)"
+		tagFix  = "the column is INT: a tag is always a string, so send it as a field, or change the column to VARCHAR"
+		timeFix = "the NOT NULL column ts gets no value: make it nullable, or name it time if it is meant for the sender's time"
+		toText  = "ALTER TABLE m MODIFY COLUMN id VARCHAR(255)"
 	)
 	for _, tt := range []struct {
-		columns      string
-		status       int
-		answer, cure string
+		columns     string
+		status      int
+		answer, fix string
 	}{
-		{"time DATETIME NOT NULL, id INT", 400, tagCure, toText},
-		{"ts DATETIME NOT NULL, id INT", 503, tagCure + "; " + timeCure, "ALTER TABLE m RENAME COLUMN ts time\n" + toText},
-		{"ts DATETIME NOT NULL, id STRING", 503, timeCure, "ALTER TABLE m MODIFY COLUMN ts DATETIME NULL"},
+		{"time DATETIME NOT NULL, id INT", 400, tagFix, toText},
+		{"ts DATETIME NOT NULL, id INT", 503, tagFix + "; " + timeFix, "ALTER TABLE m RENAME COLUMN ts time\n" + toText},
+		{"ts DATETIME NOT NULL, id STRING", 503, timeFix, "ALTER TABLE m MODIFY COLUMN ts DATETIME NULL"},
 		{"time INT, id STRING", 503, "the column is INT: the protocol decides this column's type, so rename or drop the column", "ALTER TABLE m RENAME COLUMN time old"},
 	} {
 		s.exec("CREATE TABLE m (k INT, " + tt.columns + ", v DOUBLE) DUPLICATE KEY(k)")
 		w.want("/write?db=d", "m,id=7 v=1", tt.status, tt.answer)
-		s.script(tt.cure)
-		if strings.Contains(tt.cure, "MODIFY") {
+		s.script(tt.fix)
+		if strings.Contains(tt.fix, "MODIFY") {
 			s.jobEnds("SHOW ALTER TABLE COLUMN", "FINISHED")
 		}
 		w.want("/write?db=d", "m,id=7 v=1", 204, "")
