@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 
 	"dorisgo/be/ingest"
 	"dorisgo/be/sink"
@@ -91,7 +92,8 @@ func (p *tablePart) isUrgent() bool {
 
 // open opens a load of the part. The load never fails for its bad rows, since the protocol's answer reports them.
 func (p *tablePart) open(mode meta.CommitMode) (*partSource, error) {
-	d := &partSource{fieldFiller: fieldFiller{tablePart: p}, options: ingest.Options{Mode: mode.String(), Ratio: 1, RatioSet: true, Urgent: p.isUrgent(), Forward: true, SkipEmpty: true}}
+	d := sources.Get().(*partSource)
+	d.tablePart, d.options = p, ingest.Options{Mode: mode.String(), Ratio: 1, RatioSet: true, Urgent: p.isUrgent(), Forward: true, SkipEmpty: true}
 	p.s.pipeline.Open(&d.load, ingest.Request{
 		DB: p.head.Db, Table: p.table.Name, User: ingest.User{Name: p.head.User}, ClientAddr: p.head.Client,
 		Protocol:   ingest.Protocol{Module: audit.StreamLoad, Via: p.head.Protocol},
@@ -117,7 +119,21 @@ func (p *tablePart) runLoad(ctx context.Context, mode meta.CommitMode) error {
 	} else if d.collisions != nil {
 		d.collisions.Undo()
 	}
-	return d.load.Finish(err).Err
+	err = d.load.Finish(err).Err
+	d.recycle()
+	return err
+}
+
+// sources holds empty values of *partSource. With its fields, one has about 3 KB, far more than a request with one row.
+var sources = sync.Pool{New: func() any { return &partSource{} }}
+
+// recycle lets a later load use d if d was only a member of a shared load. A group may still refer to a load that has run.
+func (d *partSource) recycle() {
+	if hasRun := d.kept != nil; !hasRun {
+		clear(d.fields)
+		*d = partSource{fieldFiller: fieldFiller{fields: d.fields[:0]}}
+		sources.Put(d)
+	}
 }
 
 func (d *partSource) runAlone(ctx context.Context) error {

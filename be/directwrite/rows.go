@@ -57,7 +57,7 @@ func (d *partSource) Open(_ context.Context, m *load.Mapping, o load.RowOptions)
 	l.Received, d.begun = d.table.Bytes, true
 	d.bindTo(t)
 	d.collisions, d.series = d.key.Collisions(&d.s.recent, l.Plan.Location), d.key.Series(d.table, &d.Binding)
-	d.columns, d.fields, d.maxRowBytes = t.Visible(), make([][]byte, m.Fields()), l.Limits.MaxRowBytes
+	d.columns, d.fields, d.maxRowBytes = t.Visible(), slices.Grow(d.fields[:0], m.Fields())[:m.Fields()], l.Limits.MaxRowBytes
 	d.timeAt, d.zone = -1, cmp.Or(l.Plan.Location, time.UTC)
 	if d.collisions == nil || !d.table.Layout.Documents { // else the collisions need the zone in the text
 		d.timeAt = slices.IndexFunc(d.columns, func(c meta.Column) bool {

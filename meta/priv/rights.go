@@ -29,19 +29,24 @@ type Accounts interface {
 type Rights []meta.Grant
 
 // Of are a user's present rights; an unknown user has none.
-func Of(a Accounts, user string) Rights {
+func Of(a Accounts, user string) Rights { return appendRights(nil, a, user) }
+
+func appendRights(rights Rights, a Accounts, user string) Rights {
 	u := a.User(user)
 	if u == nil {
 		return nil
 	}
-	rights, roles := append(Rights{everybody}, u.Grants...), u.Roles
-	if user == Root {
-		roles = append([]string{meta.OperatorRole}, roles...)
-	}
-	for _, name := range roles {
+	rights = append(append(rights, everybody), u.Grants...)
+	addRole := func(name string) {
 		if r := a.Role(name); r != nil {
 			rights = append(rights, r.Grants...)
 		}
+	}
+	if user == Root {
+		addRole(meta.OperatorRole)
+	}
+	for _, name := range u.Roles {
+		addRole(name)
 	}
 	return rights
 }

@@ -312,7 +312,8 @@ func (r *Rule) Check(a Accounts, who Who, on meta.Scope) error {
 	if r.on > cluster && on.DB == "" {
 		return doriserr.New(doriserr.NoDatabase, "No database selected")
 	}
-	rights := Of(a, who.User)
+	var room [8]meta.Grant // every write is checked, and most users' rights fit here
+	rights := appendRights(room[:0], a, who.User)
 	switch r.on {
 	case cluster:
 		if !rights.allowAny(r.any, meta.Scope{}) {
