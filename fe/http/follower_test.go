@@ -74,9 +74,12 @@ func TestLoadBalancer(t *testing.T) {
 	}
 }
 
-func TestARedirectTellsCurlWhatToDo(t *testing.T) {
-	res, body := ask(t, "PUT", "http://"+start(t, &fakeFrontend{}, 0)+"/api/db/t3/_stream_load", "root", "", nil)
-	if res.StatusCode != 307 || !strings.Contains(body, "--location-trusted") {
-		t.Errorf("%s: %q", res.Status, body)
+func TestOnlyCurlGetsARedirectWithABody(t *testing.T) {
+	url := "http://" + start(t, &fakeFrontend{}, 0) + "/api/db/t3/_stream_load"
+	for agent, want := range map[string]string{"curl/7.88.1": followRedirect, "Java-http-client/17.0.15": "", "": ""} {
+		res, body := ask(t, "PUT", url, "root", "", nil, "User-Agent", agent)
+		if res.StatusCode != 307 || body != want {
+			t.Errorf("%q gets %s with %q, want 307 with %q", agent, res.Status, body, want)
+		}
 	}
 }

@@ -98,7 +98,7 @@ func (s *Server) redirectTo(w http.ResponseWriter, r *http.Request, db, table st
 // frontend does in its place.
 func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, user string, to Endpoint, uri string, p priv.Purpose) {
 	if s.policyOf(r) != policyProxy || IsDelegated(r.Context()) {
-		redirect(w, schemeOf(r), s.ticket(r, user, p), to, uri)
+		redirect(w, r, schemeOf(r), s.ticket(r, user, p), to, uri)
 		return
 	}
 	u, err := url.Parse(schemeOf(r) + "://" + to.String() + uri)
@@ -133,7 +133,7 @@ func forwarded(uri string, be Endpoint) string {
 // toHTTPS sends a client to the port that it should have come by.
 func (s *Server) toHTTPS(w http.ResponseWriter, r *http.Request) {
 	r = s.beginDrain(w, r)
-	redirect(w, "https", nil, Endpoint{hostOf(r.Host), s.o.HTTPSPort}, target(r.RequestURI))
+	redirect(w, r, "https", nil, Endpoint{hostOf(r.Host), s.o.HTTPSPort}, target(r.RequestURI))
 	s.drain(w, r)
 }
 
@@ -147,19 +147,24 @@ func schemeOf(r *http.Request) string {
 
 // redirect answers 307 to a path and query, which are the request's byte for byte. The
 // login may be nil.
-func redirect(w http.ResponseWriter, scheme string, login *url.Userinfo, to Endpoint, uri string) {
+func redirect(w http.ResponseWriter, r *http.Request, scheme string, login *url.Userinfo, to Endpoint, uri string) {
 	authority := to.String()
 	if login != nil {
 		authority = login.String() + "@" + authority
 	}
+	var body string
+	if strings.HasPrefix(r.UserAgent(), "curl/") {
+		body = followRedirect
+	}
 	w.Header().Set("Location", scheme+"://"+authority+uri)
 	w.Header().Set("Content-Type", "text/html;charset=UTF-8")
-	w.Header().Set("Content-Length", strconv.Itoa(len(followRedirect)))
+	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	w.WriteHeader(http.StatusTemporaryRedirect)
-	_, _ = io.WriteString(w, followRedirect) // a client that is gone needs no answer
+	_, _ = io.WriteString(w, body) // a client that is gone needs no answer
 }
 
-// followRedirect is the body of a redirect. Without one, curl would print nothing and exit with 0.
+// followRedirect is the body of a redirect for curl, which would otherwise print nothing and exit with 0.
+// Other clients get no body: Java 17's HttpClient hangs on one if it was waiting for 100 Continue.
 const followRedirect = "Nothing was done yet: follow this redirect. With curl, add --location-trusted.\n"
 
 // target is the path and query of a request line as they were sent, also of the

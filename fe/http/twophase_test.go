@@ -2,7 +2,6 @@ package fehttp
 
 import (
 	"errors"
-	"strings"
 	"testing"
 
 	"dorisgo/meta"
@@ -27,7 +26,7 @@ func TestSecondPhaseIsRedirected(t *testing.T) {
 		f := &fakeFrontend{route: tt.route}
 		addr := start(t, f, 0)
 		res, body := ask(t, "PUT", "http://"+addr+tt.path, "root", "", nil, tt.headers...)
-		if res.StatusCode != tt.status || res.Header.Get("Location") != tt.location || strings.TrimSuffix(body, followRedirect) != tt.body {
+		if res.StatusCode != tt.status || res.Header.Get("Location") != tt.location || body != tt.body {
 			t.Errorf("%s: %d, %q, %s", tt.name, res.StatusCode, res.Header.Get("Location"), body)
 		}
 		if f.asked.Mode != meta.OffMode {
