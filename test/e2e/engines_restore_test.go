@@ -74,8 +74,8 @@ func (c *smallCluster) awaitRoom(rows int) (coldBytes int) {
 	return coldBytes
 }
 
-// job runs a BACKUP or RESTORE, and wants a text in its final status.
-func (c *smallCluster) job(statement, want string) {
+// job runs a BACKUP or RESTORE, and waits until it has succeeded.
+func (c *smallCluster) job(statement string) {
 	c.t.Helper()
 	c.run(statement)
 	show := "SHOW " + strings.Fields(statement)[0] + " FROM logs ORDER BY JobId DESC LIMIT 1"
@@ -83,8 +83,8 @@ func (c *smallCluster) job(statement, want string) {
 		state := c.columnOf(show, "State")[0]
 		return state == "FINISHED" || state == "CANCELLED", state
 	})
-	if status := c.columnOf(show, "Status")[0]; !strings.Contains(status, want) {
-		c.t.Fatalf("%s: %s, want %s", statement, status, want)
+	if status := c.columnOf(show, "Status")[0]; !strings.Contains(status, "[OK]") {
+		c.t.Fatalf("%s: %s", statement, status)
 	}
 }
 
@@ -117,7 +117,7 @@ func TestColdTableLargerThanTheDisk(t *testing.T) {
 	}
 	t.Logf("%d days have %d MiB in S3, and the disk has %d MiB", days, size>>20, smallDiskBytes>>20)
 	want := fmt.Sprint(c.run(scan))
-	c.job(documented(t, "docs/cold.md", "BACKUP SNAPSHOT"), "[OK]")
+	c.job(documented(t, "docs/cold.md", "BACKUP SNAPSHOT"))
 	c.backend.stop()
 
 	c = startSmallCluster(t, endpoint)
@@ -127,13 +127,11 @@ func TestColdTableLargerThanTheDisk(t *testing.T) {
 	}
 	restore, rows := documented(t, "docs/cold.md", "RESTORE SNAPSHOT"), 0
 	whole, _, _ := strings.Cut(restore, " ON ")
-	c.job(whole, "space")
-	inTime(t, 5*time.Minute, "the failed restore leaves no files", func() (bool, string) {
-		left, _ := filepath.Glob(filepath.Join(c.backend.root, "data", "*", "*"))
-		return len(left) == 0, fmt.Sprint(left)
-	})
+	if _, err := c.try(whole); err == nil || !strings.Contains(err.Error(), "would fill the disks") {
+		t.Fatalf("%s: %v, want a refusal for lack of space", whole, err)
+	}
 	for batch := range slices.Chunk(saved["web"], 2) {
-		c.job(regexp.MustCompile(`p\d+, p\d+`).ReplaceAllString(restore, strings.Join(batch, ", ")), "[OK]")
+		c.job(regexp.MustCompile(`p\d+, p\d+`).ReplaceAllString(restore, strings.Join(batch, ", ")))
 		rows += len(batch) * dailyRows
 		c.awaitRoom(rows)
 	}
