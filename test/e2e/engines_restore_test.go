@@ -51,6 +51,7 @@ func startSmallCluster(t *testing.T, endpoint string) *smallCluster {
 		return err == nil, fmt.Sprint(err)
 	})
 	s.run(documented(t, "docs/cold.md", "CREATE STORAGE POLICY"))
+	s.run(`ALTER STORAGE POLICY after_a_week PROPERTIES ("cooldown_ttl" = "1")`) // or rows would cool only ten minutes after their load, restored ones too
 	s.run(local.Replace(documented(t, "docs/backup.md", "CREATE REPOSITORY")))
 	return &smallCluster{s, t, b}
 }
@@ -99,7 +100,6 @@ func TestColdTableLargerThanTheDisk(t *testing.T) {
 	for _, words := range []string{"CREATE DATABASE", "CREATE TABLE", "ALTER TABLE"} {
 		c.run(documented(t, "docs/cold.md", words))
 	}
-	c.run(`ALTER STORAGE POLICY after_a_week PROPERTIES ("cooldown_ttl" = "1")`) // or each load would cool after ten minutes
 	const (
 		dailyRows = 80_000
 		scan      = "SELECT date(time), count(*), sum(crc32(line)) FROM logs.web GROUP BY 1 ORDER BY 1"
