@@ -347,16 +347,20 @@ func TestASpoiledCopyYields(t *testing.T) {
 	}
 }
 
-// The origin's file is cut off while its group waits for a replay.
+// The origin's file is damaged while its group waits for a replay.
 func TestAParkedCopyIsInspected(t *testing.T) {
-	twoHolders(t, func(t *testing.T, c *cluster, a, _ *machine) {
-		set(&a.onCall, failing("Write"))
-		a.mustAck(twoCopies(1), 0, 1, 2)
-		time.Sleep(2 * time.Second)
-		a.spoil(spoilers["cut off"])
-		c.settle()
-		wantRows(t, c.fsm, 1, 0, 1, 2)
-	})
+	for name, spoil := range spoilers {
+		t.Run(name, func(t *testing.T) {
+			twoHolders(t, func(t *testing.T, c *cluster, a, _ *machine) {
+				set(&a.onCall, failing("Write"))
+				a.mustAck(twoCopies(1), 0, 1, 2)
+				time.Sleep(2 * time.Second)
+				a.spoil(spoil)
+				c.settle()
+				wantRows(t, c.fsm, 1, 0, 1, 2)
+			})
+		})
+	}
 }
 
 func TestTwoSpoiledCopiesAreALoss(t *testing.T) {

@@ -13,7 +13,6 @@ func init() {
 // Lookup`},
 		{"no group record is left", "groupcommit/claim.go", "p.t.m.release(p.group)\n\tp.on(walGone)", "p.t.forget(p.group)\n\tp.on(walGone)"},
 		{"replicas are equal", "storage/publish.go", `s.holed = append(s.holed, state)`, ``},
-		{"no load goes into a table that was swapped away", "raftfsm/read.go", `if !leased {`, `if !leased && false {`},
 		{"metadata are equal", "raftfsm/fsm.go", `f.state, f.grown = s, 0`, `_, _ = s.Apply(s.Index(), &meta.CreateDatabase{Name: "stray"})
 	f.state, f.grown = s, 0`},
 	} {
@@ -45,6 +44,8 @@ func init() {
 	}
 	// Few random runs commit a retry while the first try waits in a WAL.
 	mutations = append(mutations, mutation{"sim: rows are there only once", "groupcommit/replay.go", `owner.Claim = tokens.claim()`, ``, "test/sim", "TestARetryReachesAnotherBackend"})
+	// Few random runs swap a table while a frontend is cut off together with some backends.
+	mutations = append(mutations, mutation{"sim: no load goes into a table that was swapped away", "raftfsm/read.go", `if !leased {`, `if !leased && false {`, "test/sim", "TestACutOffFrontendTakesNoLoad"})
 	// Few random runs get this far: a group can be passed only if it has no witness.
 	mutations = append(mutations, mutation{"sim: the later write wins", "txnmgr/order.go", `CountsAs: pc.CountsAs, `, ``, "test/sim", "TestALaterWriteBeatsTheWALOfADeadBackend"})
 }

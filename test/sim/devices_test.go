@@ -218,8 +218,8 @@ func TestAFrontendKeepsABurstTogether(t *testing.T) {
 // The frontend has not yet noticed that a backend has died. If that is of an older release, the request is not sent again.
 func TestADeadBackendLosesItsTurn(t *testing.T) {
 	for level, mostFailures := range map[uint32]int{0: 0, meta.ForwardLevel - 1: 1} {
-		for victim := range 3 { // one of them has the turn
-			s := automatic
+		for try := range effort.Pick(3, 3, 15) { // each victim has the turn in about a third of the runs
+			s, victim := automatic, try%3
 			s.oldLevel = level
 			simulate(t, s, func(c *cluster) {
 				c.createMeasurement("m", "DUPLICATE")

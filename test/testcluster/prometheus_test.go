@@ -256,6 +256,8 @@ func promRefusals(m metrics) {
 	m.ask(422, cure, "query", "query", "m[9d]")
 	m.exec(cure)
 	m.is("m", 4)
+	m.script("DROP TABLE series\nCREATE TABLE series (name VARCHAR(5), id BIGINT, day DATETIME(3) WITH LOCAL TIME ZONE, labels VARIANT) DUPLICATE KEY(name)")
+	m.write(400, "1 of 1 samples rejected", m.series(strings.Repeat("n", 100), map[int64]float64{0: 1})) // the name fits only into samples
 }
 
 // promZones drops one day from both tables, and wants the other days' samples to keep their labels.
