@@ -154,6 +154,7 @@ func TestAWALOfARecycledTableWaits(t *testing.T) {
 		n := start(t, fs, f, func(_ *node, o *Options) { o.Sink = answers{o.Sink, StateRecycled} })
 		defer n.end()
 		time.Sleep(time.Hour)
+		synctest.Wait() // a replay is due at this very moment
 		wantRows(t, f, 1)
 		if tables, _ := n.Recovering(); tables > 0 || n.Stats()[1].Waiting > 0 || len(n.wals.Counts()) != 1 {
 			t.Errorf("%d tables recover, %+v", tables, n.Stats()[1])
