@@ -71,11 +71,13 @@ func TestDeleteMakesRoomInAQuota(t *testing.T) {
 			created(w.session, name, "k INT, s STRING", "UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1"+test.properties)
 			w.exec(fmt.Sprintf("INSERT INTO t SELECT number, %s FROM numbers('number' = '%d')", test.text, test.rows))
 			part, engine := c.table(t, name, "t").Partitions[0], c.BEs[0].Node.Engine
+			// A background merge may add a few bytes to the key index after Measure has sized it.
+			const slack = 100
 			var size int64
 			w.await("the leader has the size of the flushed rows", func() bool {
 				contents, err := engine.Measure(t.Context(), part.ID, part.Tablets[0].ID, 2, true)
 				size = leader.Reports.Size(part).LiveAll
-				return err == nil && size <= contents.Bytes && slices.ContainsFunc(engine.Replicas(), func(r replica.Info) bool {
+				return err == nil && size <= contents.Bytes+slack && slices.ContainsFunc(engine.Replicas(), func(r replica.Info) bool {
 					return r.PartitionID == part.ID && r.Bytes-r.DeadBytes == size
 				})
 			})
