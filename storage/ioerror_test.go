@@ -146,6 +146,10 @@ func (p *promises) stumble(t *testing.T, o storage.Options) {
 // Each call of a start, of loads, flushes and compactions fails in turn. Then the disk is healed, the
 // engine starts again, and the power is cut. All acknowledged rows are there, and no loss is reported.
 func TestPassingDiskErrorsCostNoRows(t *testing.T) {
+	step := effort.Pick(11, 11, 1)
+	if effort.Below(effort.Broad) {
+		step = 97
+	}
 	for _, roots := range []int{1, 2} {
 		base := vfs.NewCrashableMem()
 		for txn := int64(1); txn <= 3; txn++ { // each start moves the log into a table
@@ -164,7 +168,7 @@ func TestPassingDiskErrorsCostNoRows(t *testing.T) {
 		} {
 			t.Run(fmt.Sprintf("%d roots, %s", roots, c.name), func(t *testing.T) {
 				t.Parallel()
-				for n, hit := 0, true; hit && !t.Failed(); n += effort.Pick(97, 11, 1) {
+				for n, hit := 0, true; hit && !t.Failed(); n += step {
 					synctest.Test(t, func(t *testing.T) { hit = failCall(t, base, roots, n, c.again) })
 				}
 			})

@@ -140,8 +140,11 @@ func namedByFlag(word string) bool {
 
 func TestASlowBackendSlowsNoTable(t *testing.T) {
 	cases := lastingCases()
-	for _, name := range effort.Sample([]string{"backend-to-all/slow", "backend-to-backends/slow", "backend-itself/slow-disk", "backend-to-frontends/slow"}, 2) {
+	for i, name := range effort.Sample([]string{"backend-to-all/slow", "backend-to-backends/slow", "backend-itself/slow-disk", "backend-to-frontends/slow"}, 2) {
 		t.Run(name, func(t *testing.T) {
+			if i > 0 {
+				effort.Needs(t, effort.Broad)
+			}
 			simulateLasting(t, lasting, func(c *cluster) {
 				usual := c.progress.medians(samples)
 				cases[name](c)

@@ -23,6 +23,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
+	"dorisgo/test/effort"
 )
 
 const (
@@ -270,6 +271,9 @@ func TestRetentionModel(t *testing.T) {
 		{"AGGREGATE", "count size"}, {"DUPLICATE", "age size"},
 	} {
 		t.Run(fmt.Sprint(c[0], " by ", c[1], " seed ", seed), func(t *testing.T) {
+			if seed != 1 && seed < 5 { // the other three cases have each key model and each rule
+				effort.Needs(t, effort.Broad)
+			}
 			m := newRetentionModel(t, uint64(seed), c[0], c[1])
 			m.race()
 			m.check()

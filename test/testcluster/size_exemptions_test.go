@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"dorisgo/test/effort"
 )
 
 const (
@@ -77,6 +79,9 @@ func TestOnlyLoadsEraseBySize(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "RESTORE" && name != "rewrite" {
+				effort.Needs(t, effort.Broad)
+			}
 			t.Parallel()
 			w := newRetentionWorld(t, 1, 0)
 			w.exec("CREATE TABLE t " + sizedColumns + " " + cmp.Or(c.key, "DUPLICATE") + " KEY(at, dev)" + byDay + "1")
