@@ -113,7 +113,10 @@ var lasting = func() settings {
 // so they run only if -run names this test.
 func TestLastingFaults(t *testing.T) {
 	cases := lastingCases()
-	chief := []string{"backend-to-backends/refused", "backend-itself/hung-disk", "leader-to-backends/silent", "follower-to-backends/refused"}
+	chief := map[string]effort.Level{
+		"backend-to-backends/refused": effort.Usual, "leader-to-backends/silent": effort.Usual,
+		"backend-itself/hung-disk": effort.Broad, "follower-to-backends/refused": effort.Broad,
+	}
 	run := func(name string, level effort.Level, begin func(*cluster), idle bool) {
 		t.Run(name, func(t *testing.T) {
 			effort.Needs(t, level)
@@ -125,8 +128,8 @@ func TestLastingFaults(t *testing.T) {
 		})
 	}
 	for i, name := range slices.Sorted(maps.Keys(cases)) {
-		if slices.Contains(chief, name) {
-			run(name, effort.Usual, cases[name], false)
+		if level, ok := chief[name]; ok {
+			run(name, level, cases[name], false)
 			run(name+"-while-idle", effort.Full, cases[name], true)
 		} else if namedByFlag("Lasting") || i%5 == 0 {
 			run(name, effort.Full, cases[name], false)
