@@ -11,11 +11,16 @@ import (
 // isNamedCase is false for a run of random faults.
 func (s settings) isNamedCase() bool { return s.seed == 0 }
 
-// economize fits a simulation to the level of effort. The least has a sixth of the named cases.
+// economize fits a simulation to the level of effort. Of the named cases, make test has half and the least a sixth.
 func economize(t *testing.T, s settings) {
 	t.Helper()
-	if s.isNamedCase() && crc32.ChecksumIEEE([]byte(t.Name()))%6 != 0 {
-		effort.Needs(t, effort.Usual)
+	if s.isNamedCase() {
+		switch hash := crc32.ChecksumIEEE([]byte(t.Name())); {
+		case hash%2 != 0:
+			effort.Needs(t, effort.Broad)
+		case hash%6 != 0:
+			effort.Needs(t, effort.Usual)
+		}
 	}
 	if effort.Below(effort.Full) {
 		runtime.GOMAXPROCS(1) // waking other processors takes a quarter of the CPU time

@@ -152,9 +152,6 @@ func TestJobsGoOnBesideLastingFaults(t *testing.T) {
 		for _, after := range []time.Duration{0, grace} {
 			t.Run(fmt.Sprint(name, "-after-", after), func(t *testing.T) {
 				effort.Needs(t, level)
-				if after > 0 {
-					effort.Needs(t, effort.Broad)
-				}
 				simulateLasting(t, lasting, func(c *cluster) {
 					c.prepareJobs(jobs...)
 					cases[name](c)

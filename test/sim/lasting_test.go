@@ -113,10 +113,7 @@ var lasting = func() settings {
 // so they run only if -run names this test.
 func TestLastingFaults(t *testing.T) {
 	cases := lastingCases()
-	chief := map[string]effort.Level{
-		"backend-to-backends/refused": effort.Usual, "leader-to-backends/silent": effort.Usual,
-		"backend-itself/hung-disk": effort.Broad, "follower-to-backends/refused": effort.Broad,
-	}
+	chief := []string{"backend-to-backends/refused", "backend-itself/hung-disk", "leader-to-backends/silent", "follower-to-backends/refused"}
 	run := func(name string, level effort.Level, begin func(*cluster), idle bool) {
 		t.Run(name, func(t *testing.T) {
 			effort.Needs(t, level)
@@ -128,8 +125,8 @@ func TestLastingFaults(t *testing.T) {
 		})
 	}
 	for i, name := range slices.Sorted(maps.Keys(cases)) {
-		if level, ok := chief[name]; ok {
-			run(name, level, cases[name], false)
+		if slices.Contains(chief, name) {
+			run(name, effort.Usual, cases[name], false)
 			run(name+"-while-idle", effort.Full, cases[name], true)
 		} else if namedByFlag("Lasting") || i%5 == 0 {
 			run(name, effort.Full, cases[name], false)
@@ -143,11 +140,8 @@ func namedByFlag(word string) bool {
 
 func TestASlowBackendSlowsNoTable(t *testing.T) {
 	cases := lastingCases()
-	for i, name := range effort.Sample([]string{"backend-to-all/slow", "backend-to-backends/slow", "backend-itself/slow-disk", "backend-to-frontends/slow"}, 2) {
+	for _, name := range effort.Sample([]string{"backend-to-all/slow", "backend-to-backends/slow", "backend-itself/slow-disk", "backend-to-frontends/slow"}, 2) {
 		t.Run(name, func(t *testing.T) {
-			if i > 0 {
-				effort.Needs(t, effort.Broad)
-			}
 			simulateLasting(t, lasting, func(c *cluster) {
 				usual := c.progress.medians(samples)
 				cases[name](c)
