@@ -13,8 +13,9 @@ import java.util.Base64;
  *
  * <p>USER=… PASSWORD=… java Load.java http://fe:8030 db table file.csv
  *
- * <p>The client would follow a redirect without the login, so it does not follow any. With
- * expectContinue the file goes only to the backend: the frontend answers 307 before a byte of it.
+ * <p>The client would follow a redirect without the login, so it does not follow any. The file is
+ * sent twice, first to the frontend. expectContinue would save that, but with it Java 17 hangs on a
+ * refusal, such as for a wrong password, in spite of the timeout.
  */
 public class Load {
   static String escape(String s) {
@@ -27,7 +28,6 @@ public class Load {
         HttpRequest.newBuilder(URI.create(url))
             .version(HttpClient.Version.HTTP_1_1)
             .timeout(Duration.ofMinutes(5))
-            .expectContinue(true)
             .header("Authorization", "Basic " + Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8)))
             .header("column_separator", ",")
             .header("format", "csv")

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Loads a body of 20 MB through the frontend's redirect with each client of this
 # directory, as a user whose password is full of signs that mean something
-# elsewhere, and compares the table with the file.
+# elsewhere, and compares the table with the file. Each example must also report a wrong password.
 #
 #   MYSQL_PORT=… HTTP_PORT=… [HOST=…] [BUCKETS=…] [STREAMLOADER=…] examples/streamload/run.sh
 #
@@ -53,8 +53,18 @@ client() {
   ran+=("$name")
 }
 
-golang() { "$dir/golang" "$@"; }
-java_load() { java -cp "$dir/classes" Load "$@"; }
+# example NAME WHAT PROGRAM…: a client of this directory. A refusal comes before the body
+# is read, and a client that mishandles this hangs or loses the message.
+example() {
+  client "$@"
+  [ "${ran[*]: -1}" = "$1" ] || return 0
+  local out
+  if out=$(PASSWORD=wrong timeout 2m "${@:3}" "$url" clients any "$file" 2>&1) || ! grep -q 'Access denied' <<<"$out"; then
+    printf '%s\nFAILED: %s does not report a wrong password\n' "$out" "$1" >&2
+    exit 1
+  fi
+}
+
 dorisgo_load() {
   DORISGO_PASSWORD=$PASSWORD "${DORISGO:-../../bin/dorisgo}" load --url "$1" --db "$2" --table "$3" --u "$USER" --header 'column_separator:,' --label "clients_$$" "$4"
 }
@@ -70,12 +80,12 @@ if command -v go >/dev/null; then go build -o "$dir/golang" ./golang; fi
 if command -v javac >/dev/null; then javac -d "$dir/classes" Load.java; fi
 
 python=${PYTHON:-python3} node=${NODE:-node}
-client curl "command -v curl" ./load_curl.sh
-client "Python http.client" "command -v $python" "$python" load.py
-client "Python requests" "$python -c 'import requests'" "$python" load_requests.py
-client "Node fetch" "$node -e 'process.exit(typeof fetch === \"function\" ? 0 : 1)'" "$node" load.mjs
-client "Java HttpClient" "command -v javac" java_load
-client "Go net/http" "command -v go" golang
+example curl "command -v curl" ./load_curl.sh
+example "Python http.client" "command -v $python" "$python" load.py
+example "Python requests" "$python -c 'import requests'" "$python" load_requests.py
+example "Node fetch" "$node -e 'process.exit(typeof fetch === \"function\" ? 0 : 1)'" "$node" load.mjs
+example "Java HttpClient" "command -v javac" java -cp "$dir/classes" Load
+example "Go net/http" "command -v go" "$dir/golang"
 client "dorisgo load" "test -x '${DORISGO:-../../bin/dorisgo}'" dorisgo_load
 client doris-streamloader "test -x '$loader'" streamloader
 
