@@ -3,6 +3,7 @@ package effort
 
 import (
 	"os"
+	"runtime"
 	"testing"
 )
 
@@ -17,6 +18,15 @@ const (
 )
 
 var raced bool
+
+// OneProcessorIfRaced is for the TestMain of a package that runs whole nodes in synctest bubbles.
+// The timers of a bubble share one context of the race detector, which crashes if two threads fire
+// timers at once (go.dev/issue/78156). It finds races on one processor too.
+func OneProcessorIfRaced() {
+	if raced {
+		runtime.GOMAXPROCS(1)
+	}
+}
 
 // Below reports whether this run is less thorough than a level. It works once the flags are parsed.
 func Below(level Level) bool {

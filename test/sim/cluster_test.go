@@ -15,11 +15,13 @@ import (
 	"time"
 
 	"dorisgo/meta"
+	"dorisgo/test/effort"
 )
 
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(400)    // the heap is small, and most of it is garbage
 	os.Setenv("NO_PROXY", "*") // the simulated network has none
+	effort.OneProcessorIfRaced()
 	m.Run()
 }
 
