@@ -143,11 +143,16 @@ func (u *User) Env() *translate.Env {
 		UserVariable: u.userVariable,
 		FeatureLevel: u.Catalog.FeatureLevel,
 		ViewCatalog:  u.Catalog,
+		Hides:        u.hides,
 		ShowHidden:   u.Vars.Bool("show_hidden_columns"),
 		NoIndexes:    !u.Vars.Bool("enable_inverted_index_query"),
 		Shortcuts:    u.Vars.Bool("enable_scan_shortcuts"),
 		MatchViews:   u.Vars.Bool("enable_materialized_view_rewrite"),
 	}
+}
+
+func (u *User) hides(db, table string) bool {
+	return !IsSchema(db) && u.Check("SELECT", meta.Scope{DB: db, Table: table}) != nil
 }
 
 func (u *User) userVariable(name string) any {

@@ -70,7 +70,7 @@ func (d *Dispatcher) tryPlans(ctx context.Context, r *Query, run func(*plan.Plan
 			return f.noPlan(err)
 		}
 		p := r.ran
-		p.Request.TellShortYear = true
+		p.Request.TellShortYear = !tr.QuotesHidden
 		at, err := run(p)
 		if err == nil {
 			return nil
@@ -176,6 +176,9 @@ func (d *Dispatcher) fetch(ctx context.Context, p *plan.Plan) (rows *block.Block
 // connection is no doubt but a failure. The backend that failed was read for
 // tablets: one of them is named, like a tablet of a BE known to be dead.
 func (d *Dispatcher) queryError(tr *translate.Translated, p *plan.Plan, err error) error {
+	if tr.QuotesHidden && doriserr.Is(err, doriserr.Analysis) {
+		return doriserr.New(doriserr.Analysis, "an expression of the statement or of a view has failed: a user who may read the view's tables is told why")
+	}
 	if !doriserr.Is(err, doriserr.Unknown) {
 		return err
 	}

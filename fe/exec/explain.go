@@ -43,7 +43,7 @@ func (rd *reader) explain(ctx context.Context, id [16]byte, sql []byte, q syntax
 	if err != nil {
 		return nil, err
 	}
-	if !rd.translator.seesPlan(tr) {
+	if tr.Hidden {
 		return nil, doriserr.New(doriserr.NoPrivilege, "Access denied; EXPLAIN of a view needs the SELECT privilege on the tables behind it")
 	}
 	if tr.Constant != nil || !tr.NoTable && countSchemaTables(tr) == len(tr.Tables) {

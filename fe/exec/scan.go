@@ -27,7 +27,7 @@ const maxTicketBytes = 2 << 20
 func (sel *selector) split(ctx context.Context, id [16]byte, tr *translate.Translated, w *output) (done bool, err error) {
 	to, ok := w.to.(result.Splitter)
 	// A profile follows the rows, which would bypass this frontend.
-	if !ok || !tr.PlainScan() || tr.Volatile() || countSchemaTables(tr) > 0 || !sel.translator.seesPlan(tr) || sel.vars.Bool("enable_profile") {
+	if !ok || !tr.PlainScan() || tr.Volatile() || countSchemaTables(tr) > 0 || tr.Hidden || sel.vars.Bool("enable_profile") {
 		return false, nil
 	}
 	// Doris' connectors name tablets, and have split the table already. Spark's fails on the

@@ -94,7 +94,7 @@ func (sel *selector) runOnce(ctx context.Context, id [16]byte, sql []byte, w *ou
 // readProfiled runs a client's query, and keeps its profile if the session asks for that.
 func (sel *selector) readProfiled(ctx context.Context, r *dispatch.Query, sql []byte, out dispatch.Sink) error {
 	start := time.Now()
-	r.Profile = sel.vars.Bool("enable_profile") && sel.translator.seesPlan(r.Statement)
+	r.Profile = sel.vars.Bool("enable_profile") && !r.Statement.Hidden
 	r.Sees = sel.user.Sees
 	err := sel.srv.Dispatch.Read(ctx, r, out)
 	if err == nil && r.Profile {

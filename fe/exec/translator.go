@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 	"sync"
 
 	"dorisgo/block"
@@ -111,13 +109,6 @@ func (tl *translator) resultTypes(ctx context.Context, tr *translate.Translated)
 	}
 	defer rows.Close()
 	return value.Types(rows.Columns()), nil
-}
-
-// seesPlan reports whether the user may read all tables of a query. A plan shows the tables that views hide.
-func (tl *translator) seesPlan(tr *translate.Translated) bool {
-	return !slices.ContainsFunc(tr.Tables, func(ref logical.TableRef) bool {
-		return ref.Files == nil && !strings.EqualFold(ref.DB, meta.InformationSchema) && tl.user.Check("SELECT", meta.Scope{DB: ref.DB, Table: ref.Table.Name}) != nil
-	})
 }
 
 // readableCatalog shows a query only the tables that the user may read, so that no error names the columns of other tables.

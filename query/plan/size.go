@@ -93,9 +93,13 @@ func (r *reader) admit() (heavy bool, err error) {
 		each = append(each, name+" "+bytesText(r.gathers[name]))
 	}
 	if r.GatherLimit > 0 && total > float64(r.GatherLimit) {
+		amount := fmt.Sprintf("about %s (%s)", bytesText(total), strings.Join(each, ", "))
+		if r.Statement.Hidden {
+			amount = "too much"
+		}
 		return false, doriserr.New(doriserr.ExceededLimit,
-			"this query would gather about %s (%s) on one backend, and query_gather_limit_bytes is %s: filter more, raise the limit, or read the tables from Trino or Spark: see dorisgo connect --help",
-			bytesText(total), strings.Join(each, ", "), bytesText(float64(r.GatherLimit)))
+			"this query would gather %s on one backend, and query_gather_limit_bytes is %s: filter more, raise the limit, or read the tables from Trino or Spark: see dorisgo connect --help",
+			amount, bytesText(float64(r.GatherLimit)))
 	}
 	return total > heavyBytes, nil
 }

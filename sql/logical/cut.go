@@ -116,7 +116,7 @@ func (q *Query) spread() (out []*TableRef) {
 		}
 		in := s.query()
 		// The rows of several backends would lose the order of a subquery, which only a join need not keep.
-		if in == nil || !in.transparent() || in.Order != nil && len(q.Joined) == 1 {
+		if in == nil || in.Readers > 1 || !in.filterable() || in.Order != nil && len(q.Joined) == 1 {
 			continue
 		}
 		items := make([]*expr.Node, len(in.Items))

@@ -55,7 +55,7 @@ func (t *Tree) solveFilters() {
 	for _, ref := range t.Tables {
 		s.ref, s.searched, ref.Domain = ref, false, nil
 		for round := 0; round == 0 || s.searched && round < maxRounds; round++ {
-			for _, f := range ref.Filters {
+			for _, f := range ref.known() {
 				ref.Domain = both(ref.Domain, s.where(f, true))
 			}
 		}

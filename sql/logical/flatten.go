@@ -54,7 +54,7 @@ func (q *Query) rowByRow() bool {
 
 // plain reports whether a subquery may be merged into a reader.
 func (q *Query) plain() bool {
-	return q.rowByRow() && q.Limit == nil && !q.Volatile && !q.Exploded && !hasSubqueries(q.outputs()...)
+	return q.rowByRow() && q.Limit == nil && !q.Volatile && !q.Exploded && !q.barrier && !hasSubqueries(q.outputs()...)
 }
 
 func hasSubqueries(nodes ...*expr.Node) bool {

@@ -121,7 +121,7 @@ func (q *Query) viewAfter(x *expr.Node) *lateral {
 func (t *Tree) beforeInnerView(x *expr.Node, outer *Query) *expr.Node {
 	used := usesOf(x).cols
 	src := onlySource(used)
-	if src == nil || src.In != outer || src.Padded || src.query() == nil || !src.query().Exploded {
+	if src == nil || src.In != outer || src.Padded || src.query() == nil || !src.query().Exploded || src.query().barrier {
 		return nil
 	}
 	// All readers of a subquery of WITH share the column, or their number would multiply with each level.

@@ -18,7 +18,7 @@ func (r *TableRef) patterns(t *Tree) (found []*bepb.ColumnPattern) {
 	if r.Plain || r.Shortcut.GetSummary() != nil {
 		return nil
 	}
-	for _, f := range r.Filters {
+	for _, f := range r.known() {
 		for _, cond := range f.Conjuncts() {
 			if cond.Kind != expr.Operator || cond.Name != string(syntax.Like) || len(cond.Args) != 2 || len(found) == maxPatterns {
 				continue

@@ -117,7 +117,11 @@ func (t *Tree) enterWith(f *expr.Node, q *Query) {
 		return
 	}
 	for _, src := range Unpadded(q.Sources) {
-		if own := t.implied(f, src); own != nil {
+		switch own, ref := t.implied(f, src), src.table(); {
+		case own == nil:
+		case ref != nil && ref.behindBarrier:
+			ref.hints = append(ref.hints, own)
+		default:
 			t.descend(own, src)
 		}
 	}

@@ -49,6 +49,8 @@ type Query struct {
 	derived, Compared bool
 	// flattened says that it has taken over the clauses of a subquery, which is then absorbed.
 	flattened, absorbed bool
+	// barrier says that it is a view whose hidden rows no expression of its reader may meet; see Tree.Conceal.
+	barrier bool
 	// unordered says that its reader ignores the order of its rows.
 	unordered bool
 	// Readers counts the mentions of a CTE.
@@ -156,7 +158,7 @@ func (q *Query) Require(cond *expr.Node, drops []*Source) {
 func (q *Query) correlated() bool { return len(q.outer) > 0 }
 
 // transparent reports whether a rule may reach into a query on behalf of one reader.
-func (q *Query) transparent() bool { return q.Readers < 2 && q.filterable() }
+func (q *Query) transparent() bool { return q.Readers < 2 && q.filterable() && !q.barrier }
 
 // filterable reports whether a query's rows stay the same if it leaves out others that no reader needs.
 func (q *Query) filterable() bool { return !q.Volatile && q.Limit == nil && !q.mergesOrigins() }

@@ -80,7 +80,14 @@ type TableRef struct {
 	valued []*Column
 	// paddedFilters are conditions on its columns that apply after an outer join has added rows of NULLs.
 	paddedFilters []*expr.Node
+	// hints take the place of Filters that come from other SELECTs, if the table is behindBarrier. The
+	// engine never computes them. They only give the Domain, Words and Patterns, none of which can fail.
+	hints         []*expr.Node
+	behindBarrier bool
 }
+
+// known are the conditions that all needed rows meet.
+func (r *TableRef) known() []*expr.Node { return slices.Concat(r.Filters, r.hints) }
 
 // Stored are the columns of the relation.
 func (r *TableRef) Stored() []value.Column {
@@ -150,7 +157,7 @@ func (r *TableRef) settleColumns() {
 // finish sums up what the rules have found.
 func (r *TableRef) finish(t *Tree) {
 	r.Keeps = 1
-	for _, f := range r.Filters {
+	for _, f := range r.known() {
 		r.Keeps *= selectivity(f)
 	}
 	r.Plain = !t.Shortcuts

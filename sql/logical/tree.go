@@ -30,6 +30,9 @@ type Tree struct {
 	HasLevel func(level uint32) bool
 	// RollupOf translates a materialized view of the table in a source. If it is nil, no view is matched.
 	RollupOf func(v *meta.Table, src *Source) (*Rollup, error)
+	// QuotesHidden says that a view computes something from tables that the user may not read. So
+	// the engine's errors and warnings may quote values that the view does not show.
+	QuotesHidden bool
 
 	root *Query
 	// hasRangeJoin says that one of the SELECTs has a range join.

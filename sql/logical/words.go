@@ -21,7 +21,7 @@ const searchLevel = 5
 
 // findWords gives a table the Words that follow from its filters.
 func (t *Tree) findWords(ref *TableRef) {
-	if t.NoIndexes || ref.Filters == nil {
+	if t.NoIndexes || len(ref.known()) == 0 {
 		return
 	}
 	f := wordFinder{ref, inverted.Fields(ref.Table)}
@@ -29,7 +29,7 @@ func (t *Tree) findWords(ref *TableRef) {
 		return
 	}
 	var all []*fulltext.Condition
-	for _, cond := range expr.Unique(conjunctsOf(ref.Filters)) {
+	for _, cond := range expr.Unique(conjunctsOf(ref.known())) {
 		c, exact := f.where(cond, fulltext.Outcome{})
 		all = append(all, c)
 		if exact && ref.stored() && t.Shortcuts && t.HasLevel(searchLevel) {

@@ -178,7 +178,8 @@ func (w *writer) resolve(n *expr.Node) *expr.Node {
 		switch c, named := ref.(*CTE); {
 		case w.written[ref] != nil, w.cut.budget < 0:
 		case !named:
-			w.written[ref] = w.query(ref.(*Query))
+			q := ref.(*Query)
+			w.written[ref] = q.sealed(w.query(q))
 		case w.at == inRoot:
 			w.written[ref] = expr.Ident(c.Name)
 		default:

@@ -91,6 +91,7 @@ func (b *binder) table(n *syntax.TableName, sc *scope) *expr.Node {
 	}
 	restricted := len(n.Partitions)+len(n.Tablets) > 0
 	tbl, known := b.env.Catalog.Table(db, name)
+	b.countHidden(db, name, tbl)
 	switch {
 	case !known:
 		panic(refusal(doriserr.UnknownDatabase, "Unknown database '%s'", db))

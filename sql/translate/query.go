@@ -31,6 +31,9 @@ func (b *binder) query(stmt syntax.Query, parent *scope) (q *logical.Query) {
 		q.Items[i].Zone = b.env.Now.Location() // those of a * have none yet
 	}
 	q.Volatile, b.rules.InStep = b.rules.Volatile != volatile, inStep
+	if len(b.views.open) > 0 {
+		b.views.queries = append(b.views.queries, q)
+	}
 	return q
 }
 

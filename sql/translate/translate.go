@@ -28,6 +28,8 @@ type Env struct {
 	Catalog Catalog
 	// ViewCatalog finds what views read, which the user need not be allowed to; nil for Catalog.
 	ViewCatalog Catalog
+	// Hides reports whether the user may not read a table that a view names; nil if the user may read all.
+	Hides func(db, table string) bool
 	// Files completes a call of a table function; nil allows none.
 	Files func(*logical.FileCall) error
 	// Changed reports whether the session's open transaction has written rows to a table, and returns the predicates of its DELETEs. It may be nil.
@@ -115,6 +117,8 @@ type Translated struct {
 	Outfile *syntax.Outfile
 	// Warnings tell of literals that may mean something else to their writer.
 	Warnings []string
+	// Hidden says that views read tables which the user may not. QuotesHidden is that of logical.Tree.
+	Hidden, QuotesHidden bool
 
 	tree  *logical.Tree
 	query *logical.Query
@@ -215,6 +219,7 @@ func Query(stmt syntax.Query, env *Env) (*Translated, error) {
 		out.Tables = append(out.Tables, *ref)
 	}
 	out.SQL, out.Sleep, out.Warnings = out.whole.SQL, b.rules.Sleep, b.rules.Warnings
+	out.Hidden, out.QuotesHidden = b.views.hidden > 0, b.tree.QuotesHidden
 	if out.NoTable {
 		b.constant(stmt, out)
 	}

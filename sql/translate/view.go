@@ -29,6 +29,10 @@ type expansion struct {
 	uses, bytes int
 	// intact says that the statement is refused for what it does, and not for a fault of a view.
 	intact bool
+	// hidden counts the tables that views have named and the user may not read.
+	hidden int
+	// queries are those of views, each after all within it, until they are concealed.
+	queries []*logical.Query
 }
 
 func (e *expansion) enter(name, query string) error {
@@ -51,14 +55,54 @@ func (e *expansion) leave() { e.open = e.open[:len(e.open)-1] }
 // view translates a view as a derived table, in the view's database. Its scope has no parent, so
 // that neither a WITH nor a column of the statement around it can capture a name.
 func (b *binder) view(db string, v *meta.Table) (q *logical.Query, cols []*logical.Column) {
-	name := db + "." + v.Name
+	before, tables, warnings := b.views, len(b.tree.Tables), len(b.rules.Warnings)
+	q, cols = b.expand(db, v)
+	if b.views.hidden == before.hidden {
+		return q, cols
+	}
+	if v.Base == nil { // they quote its text. That of a materialized view tells of missing rows
+		b.rules.Warnings = b.rules.Warnings[:warnings]
+	}
+	barrier := b.tree.Conceal(b.views.queries[len(before.queries):], b.tree.Tables[tables:])
+	b.views.queries = before.queries
+	if !barrier || !b.env.Strict {
+		return q, cols
+	}
+	// A write would make the view's own conversions fail, on hidden rows too. So it gets what a SELECT gets.
+	lenient := *b.env
+	lenient.Strict, b.views, b.tree.Tables = false, before, b.tree.Tables[:tables]
+	defer b.setEnv(b.env)
+	b.setEnv(&lenient)
+	return b.view(db, v)
+}
+
+// countHidden looks at a name in FROM, and at what the catalog has for it, which may be nil.
+func (b *binder) countHidden(db, name string, t *meta.Table) {
+	if len(b.views.open) == 0 || b.env.Hides == nil || t != nil && t.View != nil {
+		return
+	}
+	if t != nil { // the text of a materialized view may have another name for it
+		name = t.Name
+	}
+	if b.env.Hides(db, name) {
+		b.views.hidden++
+	}
+}
+
+// expand is view without regard for what the rows may tell the user.
+func (b *binder) expand(db string, v *meta.Table) (q *logical.Query, cols []*logical.Column) {
+	name, hidden := db+"."+v.Name, b.views.hidden
 	defer b.views.leave()
 	check(b.views.enter(name, v.View.Query))
 	cols, err := attempt(func() []*logical.Column {
 		q = b.viewQuery(db, v)
 		return b.viewColumns(v, q)
 	})
-	if err != nil && !b.views.intact && !doriserr.Is(err, doriserr.InvalidView) && !doriserr.Is(err, doriserr.ExceededLimit) {
+	switch {
+	case err == nil, doriserr.Is(err, doriserr.ExceededLimit):
+	case b.views.hidden > hidden:
+		err = doriserr.New(doriserr.InvalidView, "View '%s' is invalid; a user who may read its tables is told why", name)
+	case !b.views.intact && !doriserr.Is(err, doriserr.InvalidView):
 		err = doriserr.Wrap(doriserr.InvalidView, err, "View '%s' is invalid; restore what it reads or change it with ALTER VIEW", name)
 	}
 	return q, must(cols, err)
