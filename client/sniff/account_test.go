@@ -31,7 +31,7 @@ type stored struct {
 }
 
 func (s stored) String() string {
-	return fmt.Sprintf("%v %q %d filtered: %s", s.columns, s.rows, s.filtered, s.told)
+	return fmt.Sprintf("%v %q %d filtered: %s", typed(s.columns), s.rows, s.filtered, s.told)
 }
 
 // store loads a text as a stream with a file's name. Without columns, they are made from it.
@@ -403,7 +403,7 @@ func TestNamesOfSeveralFiles(t *testing.T) {
 			files = append(files, f)
 		}
 		columns, err := Columns(t.Context(), files)
-		if got := fmt.Sprint(columns, files[0].warnings); !strings.HasPrefix(got, want) {
+		if got := fmt.Sprint(typed(columns), files[0].warnings); !strings.HasPrefix(got, want) {
 			t.Errorf("%s, %v, want %s", got, err, want)
 		}
 	}

@@ -259,6 +259,9 @@ func CreateTable(db, table string, columns []streamload.Column) string {
 	lines := make([]string, len(columns))
 	for i, c := range columns {
 		lines[i] = "  " + Quoted(c.Name) + " " + c.Type
+		if mayCut(c.Type) {
+			lines[i] += " COMMENT '" + guessedComment + "'"
+		}
 	}
 	if len(columns) == 1 && columns[0] == logColumn || slices.Contains(columns, levelColumn) && slices.Contains(columns, logColumn) {
 		lines = append(lines, "  "+logIndex)

@@ -2,6 +2,7 @@ package sniff
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -226,7 +227,7 @@ func (f *File) Into(ctx context.Context, columns []streamload.Column) (*Plan, er
 	switch {
 	case f.format() == "parquet":
 		p.Headers["format"], p.Found = "parquet", strings.Join(append([]string{"Parquet"}, f.found...), ", ")
-		return p, p.bindParquet(columns)
+		return p, cmp.Or(p.bindParquet(columns), f.checkGuessedParquet(ctx, columns))
 	case f.format() == "arrow":
 		p.Headers["format"], p.Found = "arrow", strings.Join(append([]string{"an Arrow stream"}, f.found...), ", ")
 		fallthrough
@@ -253,6 +254,9 @@ func (f *File) Into(ctx context.Context, columns []streamload.Column) (*Plan, er
 		if err := rows.resolve(&f.o); err != nil {
 			return nil, err
 		}
+	}
+	if err := f.checkGuessed(ctx, p.text, columns); err != nil {
+		return nil, err
 	}
 	p.Headers, p.Found = rows.headers, strings.Join(slices.Concat(rows.found, f.found), ", ")
 	p.Warnings = append(p.Warnings, rows.warnings...)

@@ -36,7 +36,7 @@ func outcomeOf(t *testing.T, s *bulkload.Source, text string, o Options, columns
 		if columns, err = Columns(t.Context(), []*File{f}); err != nil {
 			return err.Error()
 		}
-		fmt.Fprint(&b, columns)
+		fmt.Fprint(&b, typed(columns))
 	}
 	p, err := f.Into(t.Context(), columns)
 	if err != nil {
@@ -307,7 +307,7 @@ func TestColumnsOfSeveralFiles(t *testing.T) {
 		}
 		files = append(files, f)
 	}
-	if columns, err := Columns(t.Context(), files); fmt.Sprint(columns) != "[{a STRING} {b DECIMAL(18,4)} {c BOOLEAN}]" {
+	if columns, err := Columns(t.Context(), files); fmt.Sprint(typed(columns)) != "[{a STRING} {b DECIMAL(18,4)} {c BOOLEAN}]" {
 		t.Errorf("%v, %v", columns, err)
 	}
 }

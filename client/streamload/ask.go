@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // Refusal is a frontend's answer to a question that it will not answer, however often it
@@ -80,15 +81,30 @@ func (c *Client) Count(ctx context.Context) (int64, error) {
 // Column is a column of the table.
 type Column struct {
 	Name string
-	// Type is as the server spells it: decimal(12,2).
-	Type string
+	// Type is as the server spells it, except that a date is DATE, and a decimal has its digits: DECIMAL(12,2).
+	Type    string
+	Comment string
 }
 
 // Columns are the table's, in order.
 func (c *Client) Columns(ctx context.Context) ([]Column, error) {
-	var data struct{ Properties []Column }
+	var data struct {
+		Properties []struct {
+			Column
+			Precision, Scale string
+		}
+	}
 	err := c.ask(ctx, c.path()+"_schema", &data)
-	return data.Properties, err
+	var columns []Column
+	for _, p := range data.Properties {
+		if p.Type == "DATEV2" {
+			p.Type = "DATE"
+		} else if strings.HasPrefix(p.Type, "DECIMAL") && p.Scale != "" {
+			p.Type = "DECIMAL(" + p.Precision + "," + p.Scale + ")"
+		}
+		columns = append(columns, p.Column)
+	}
+	return columns, err
 }
 
 // MySQLAddress is host:port at which a frontend takes statements.

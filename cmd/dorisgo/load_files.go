@@ -80,14 +80,8 @@ func (l *loadFiles) draft(ctx context.Context) error {
 	var d sniff.Draft
 	var first *sniff.File
 	for i, s := range l.sources {
-		// Who asks for tiny chunks wants the rows of a stream as they come, and it may never end.
-		if s.Once() && l.options.ChunkBytes >= sniff.SampleBytes {
-			if note := l.options.Note; note != nil {
-				note("reading " + s.Name + " to its end, to find the types of the new table")
-			}
-			if err := s.Save(ctx, l.options.SpoolDir); err != nil {
-				return err
-			}
+		if err := l.saveStream(ctx, s, "to find the types of the new table"); err != nil {
+			return err
 		}
 		if i > 0 && s.Once() { // its writer may wait for those before it to be read
 			continue
@@ -113,6 +107,18 @@ func (l *loadFiles) draft(ctx context.Context) error {
 	return err
 }
 
+// saveStream reads a stream to its end, so that all of its values can be seen before the first is sent.
+func (l *loadFiles) saveStream(ctx context.Context, s *bulkload.Source, why string) error {
+	// Who asks for tiny chunks wants the rows of a stream as they come, and it may never end.
+	if !s.Once() || l.options.ChunkBytes < sniff.SampleBytes {
+		return nil
+	}
+	if note := l.options.Note; note != nil {
+		note("reading " + s.Name + " to its end, " + why)
+	}
+	return s.Save(ctx, l.options.SpoolDir)
+}
+
 // into is the plan of a source, without what the command adds to it.
 func (l *loadFiles) into(ctx context.Context, s *bulkload.Source) (*sniff.Plan, error) {
 	if !l.asked {
@@ -122,6 +128,11 @@ func (l *loadFiles) into(ctx context.Context, s *bulkload.Source) (*sniff.Plan, 
 		}
 		if l.first != nil {
 			return l.first, nil
+		}
+	}
+	if slices.ContainsFunc(l.columns, sniff.IsGuessed) {
+		if err := l.saveStream(ctx, s, "to check it against the table's guessed types"); err != nil {
+			return nil, err
 		}
 	}
 	f, err := l.open(ctx, s)

@@ -76,4 +76,16 @@ func TestLoadCommandMakesTheTable(t *testing.T) {
 	if got := fmt.Sprint(connect(t, a.address("db")).run("SELECT `Full Name`, born, ifnull(price, 0) FROM people ORDER BY id")); got != "[[Lee; Zoë 1990-05-17 1234.5000] [Bob 2001-02-01 0.0000]]" {
 		t.Errorf("the rows are %s", got)
 	}
+
+	later := []string{"load", "--url", fmt.Sprintf("127.0.0.1:%d", a.feHTTP), "--db", "db", "--table", "people", "-"}
+	for text, alter := range map[string]string{"id,price\n3,1.23456\n": "`price` DECIMAL(38,18)", "id,born\n4,2026-01-01 10:00:00\n": "`born` DATETIME(6)"} {
+		alter = "MODIFY COLUMN " + alter + " COMMENT ''"
+		if code, out, told := tool(t, text, later...); code == 0 || !strings.Contains(out, alter) {
+			t.Errorf("%q: exit code %d\n%s%s", text, code, out, told)
+		}
+		connect(t, a.address("db")).run("ALTER TABLE people " + alter)
+		if code, out, told := tool(t, text, later...); code != 0 {
+			t.Errorf("%q after the ALTER: exit code %d\n%s%s", text, code, out, told)
+		}
+	}
 }
