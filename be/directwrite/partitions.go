@@ -195,7 +195,7 @@ func (g *partitionGuard) judge(micros int64) (reason string) {
 	at, l := time.UnixMicro(micros).In(g.zone), g.limits()
 	switch ahead := micros - g.now; {
 	case g.expiry.Expires(g.probe, 0):
-		return fmt.Sprintf("no partition is made for %s, since %s", at.Format(time.DateOnly), partition.TooOld)
+		return fmt.Sprintf("no partition is made for %s, since %s", at.Format(time.DateOnly), g.expiry.TooOld())
 	case ahead > l.PartitionDaysAhead*oneDay:
 		return fmt.Sprintf("no partition is made for %s, which is more than %d days ahead: check the sender's clock and precision, or raise max_auto_partition_days_ahead in be.conf",
 			at.Format(time.DateOnly), l.PartitionDaysAhead)

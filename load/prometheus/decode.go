@@ -241,7 +241,7 @@ func (d *decoder) addSample(ms int64, column string, kind record.Kind, text reco
 	case ms < MinTime || ms > MaxTime:
 		fault = "the time is outside the years 1680 to 2259: send milliseconds"
 	case ms < d.expired:
-		fault = "the sample is older than the table's ttl"
+		fault = "the sample is older than the table's ttl: check the clocks of the sender and of this server"
 	case d.labels.size > maxLabelBytes: // the id is then that of fewer labels
 		fault = d.labels.fault()
 	default:

@@ -11,11 +11,15 @@ import (
 	"dorisgo/value"
 )
 
-// TooOld is the reason to filter a row that arrives expired.
-const TooOld = "the row is older than the table's retention: check the sender's clock and the precision of its times, or lengthen the retention"
+// TooOld is the reason to filter a row that arrives expired. It shows the server's clock, which may be the wrong one.
+func (f *Filter) TooOld() string {
+	return "the row is older than the table's retention, by this server's clock (" + f.now.UTC().Format(time.DateTime) +
+		" UTC): check that clock, the sender's, and the precision of its times, or lengthen the retention"
+}
 
 // horizon is how far back a table keeps rows. The zero value keeps all.
 type horizon struct {
+	now time.Time
 	// end is the key by which a partition must end to expire.
 	end string
 	// recent is a value of a DATE or DATETIME column from which on all keys follow end.
@@ -28,7 +32,7 @@ type horizon struct {
 // RefuseExpired makes the filter refuse the rows that retention would drop in its next round, unless the history of a
 // view would keep them. global is the zone of a table that has none of its own, or nil for UTC.
 func (f *Filter) RefuseExpired(now time.Time, global *time.Location) {
-	f.horizon = horizon{}
+	f.horizon = horizon{now: now}
 	if f.l == nil || !f.l.table.Props.Dynamic.Expires() || f.l.table.OfTemporary {
 		return
 	}

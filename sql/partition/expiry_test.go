@@ -55,7 +55,7 @@ func TestRowsThatArriveExpired(t *testing.T) {
 			if reason := f.Refuses(rowsOf(table, tt.kept), 0, 1); reason != "" {
 				t.Errorf("%s: %s is refused: %s", tt.name, tt.kept, reason)
 			}
-			if tt.expired != "" && !strings.HasSuffix(f.Refuses(rowsOf(table, tt.kept, tt.expired), 0, 2), TooOld) {
+			if tt.expired != "" && !strings.HasSuffix(f.Refuses(rowsOf(table, tt.kept, tt.expired), 0, 2), f.TooOld()) {
 				t.Errorf("%s: %s is not refused as too old", tt.name, tt.expired)
 			}
 		}

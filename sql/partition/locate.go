@@ -167,7 +167,7 @@ func (f *Filter) Refuses(b *block.Block, first, rows int) string {
 		case f.l.closed():
 			return f.l.Reason(b, row) + f.Advice
 		case f.drops(p, b, row) && !f.deletes(b, row):
-			return f.l.Reason(b, row) + ": " + TooOld
+			return f.l.Reason(b, row) + ": " + f.TooOld()
 		case !passes:
 			return f.l.Reason(b, row) + f.Advice
 		}
