@@ -67,7 +67,7 @@ func (r *Rows) NoteUnread(key, text []byte) {
 	r.unread = append(r.unread, string(key))
 }
 
-// Unread are the first keys of NoteUnread.
+// Unread returns the first few keys that NoteUnread was given.
 func (r *Rows) Unread() []string { return r.unread }
 
 func (r *Rows) unreadWarnings() []string {

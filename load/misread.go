@@ -90,7 +90,7 @@ func (m Misread) possibleIn(text []byte) bool {
 
 func isDigit(c byte) bool { return c-'0' <= 9 }
 
-// flaw is the kind of flaw that a misread value is in a row that is loaded. A Fraction is none.
+// flaw is the kind of flaw that a misread value is in a row that is loaded. It is not for a Fraction.
 func (m Misread) flaw() flawKind {
 	return [...]flawKind{Unreadable: hiddenByExpression, ShortYear: shortYear}[m]
 }

@@ -9,13 +9,13 @@ import (
 	"dorisgo/meta"
 )
 
-// A body may show that its sender means something else than the settings say. Valid data can look the same, so a
-// load that is not Lossless is read as Doris reads it, with a warning.
+// A body may contradict the settings of its load, as a header line does that is read as a row. A Lossless load refuses
+// such a body. Since valid data can look the same, any other load reads it as Doris does, with a warning.
 
-// Lossless is the option of that name.
+// Lossless returns MappingOptions.Lossless.
 func (m *Mapping) Lossless() bool { return m.lossless }
 
-// FailOn fails the load for a mistake that the line of text shows, and that affects other rows too. The format is that of Warn.
+// FailOn fails the load for a mistake that shows in one line but affects other rows too. It takes the arguments of Warn.
 func (r *Rows) FailOn(text []byte, format string, args ...any) {
 	if !r.m.lossless {
 		r.Warn(text, format, args...)
@@ -24,7 +24,7 @@ func (r *Rows) FailOn(text []byte, format string, args ...any) {
 	}
 }
 
-// RejectOn filters a row of a Lossless load for a mistake. The format is that of Warn.
+// RejectOn filters a row of a Lossless load for a mistake. It takes the arguments of Warn.
 func (r *Rows) RejectOn(line []byte, format string, args ...any) {
 	r.Reject("the row "+fmt.Sprintf(format, args...)+" "+r.overrule("load it anyway"), line)
 }
@@ -42,12 +42,12 @@ func (m *Mapping) IgnoresMark(name string) bool {
 	return m.lacksSign && strings.HasPrefix(name, "__") && slices.ContainsFunc(DeleteMarks, func(mark string) bool { return strings.EqualFold(name, mark) })
 }
 
-// MarksDelete reports whether the value of such a field asks for a delete.
+// MarksDelete reports whether the value of one of the DeleteMarks asks for a delete.
 func MarksDelete(text []byte) bool {
 	return slices.Contains([]string{"1", "true", "d", "delete"}, strings.ToLower(strings.Trim(string(text), `" `)))
 }
 
-// IgnoredDelete is the reason to filter a row that such a field marks.
+// IgnoredDelete returns the reason to filter a row that an unread field marks as a delete.
 func (r *Rows) IgnoredDelete(mark string) string {
 	advice := r.Setting("columns", "…,"+mark) + " with " + r.Setting("merge_type", "MERGE") + " and " + r.Setting("delete", mark+"=…")
 	if strings.EqualFold(mark, meta.DeleteSignColumn) {

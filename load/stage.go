@@ -170,7 +170,7 @@ func (r *Rows) Flush() error {
 	return nil
 }
 
-// askForNull is the cure for a row in which a NULL would stand for a value in the middle of an expression.
+// askForNull is the advice for a row whose expression has turned a value into NULL.
 const askForNull = "where NULL is meant, use TRY_CAST or nullif, or test the conversion with IS NULL"
 
 // unselected is the reason of a row that was not chosen.

@@ -137,7 +137,7 @@ func (b *body) peekNames(ctx context.Context, s *Settings) ([]string, error) {
 	return names, nil
 }
 
-// checkDistinct refuses a line of names that does not tell the fields apart.
+// checkDistinct refuses a line of names with an empty or repeated name.
 func checkDistinct(names []string) error {
 	known := map[string]bool{"": true}
 	for _, name := range names {

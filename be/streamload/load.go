@@ -54,7 +54,7 @@ type Request struct {
 	// Header has the client's HTTP headers. A LoadData has none, and gives its Settings by name instead.
 	Header   textproto.MIMEHeader
 	Settings map[string]string
-	// Query has the parameters of the URL, which set nothing.
+	// Query has the parameters of the URL. A setting among them is refused.
 	Query url.Values
 	// Cache belongs to the client's connection, and may be nil.
 	Cache *Cache

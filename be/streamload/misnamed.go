@@ -20,8 +20,8 @@ var otherNames = map[string]string{
 // usualHeaders are the headers that most clients send, by their canonical names.
 var usualHeaders = []string{"Accept", "Accept-Encoding", "Authorization", "Connection", "Content-Length", "Content-Type", "Expect", "User-Agent"}
 
-// checkNames refuses a request whose sender seems to count on a setting that the load would ignore. Other unknown
-// headers pass, since most have nothing to do with a load.
+// checkNames refuses a setting that the load would ignore because it is misspelled, repeated or in the URL.
+// Other unknown headers pass, since most have nothing to do with a load.
 func checkNames(header textproto.MIMEHeader, query url.Values) error {
 	for key, values := range header {
 		if r := rulesByKey[key]; r != nil && slices.ContainsFunc(values, func(v string) bool { return v != values[0] }) {

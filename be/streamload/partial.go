@@ -12,8 +12,8 @@ import (
 	"dorisgo/meta"
 )
 
-// resolvePartial decides whether a load whose rows replace others is a partial update, from the signs other than
-// partial_columns. The decision matters: a partial update that runs as an ordinary load erases columns.
+// resolvePartial looks for the other ways than partial_columns to ask for a partial update. Missing one would
+// erase the columns that the sender means to keep.
 func (s *Settings) resolvePartial(header textproto.MIMEHeader, plan *write.Plan) error {
 	s.Partial = s.Partial || s.starRocksPartial
 	if s.statement != nil {
@@ -22,36 +22,44 @@ func (s *Settings) resolvePartial(header textproto.MIMEHeader, plan *write.Plan)
 	return nil
 }
 
-// namesFromBody reports whether the first line of a CSV may say which columns its fields are for.
+// namesFromBody reports whether the first line of a CSV may decide which columns its fields go to.
 func (s *Settings) namesFromBody() bool {
 	return s.namesLines > 0 && s.columns == nil && s.statement == nil
 }
 
-// readColumns takes the names in the body's first line as the setting columns, unless they are in the table's order.
-// Only a partial update may have names that are no columns. Any other load with such names is read in the table's
-// order, and its decoder refuses a name that stands in the place of another.
+// readColumns matches a CSV's fields to the columns by the names in its first line, as the header columns would.
+// If some names are not those of columns, a load that is no partial update keeps the table's order. Its decoder then
+// refuses a column's name in the wrong place.
 func (s *Settings) readColumns(ctx context.Context, t *meta.Table, b *body) error {
 	names, err := b.peekNames(ctx, s)
 	if err != nil || b.load.Received == 0 { // an empty body needs no names
 		return err
 	}
-	if err := checkDistinct(names); err != nil && s.Partial {
-		return err
-	} else if err != nil {
-		return nil //nolint:nilerr // such names are no columns
+	switch unusable := checkDistinct(names); {
+	case unusable != nil && s.Partial:
+		return unusable
+	case unusable != nil:
+		return nil //nolint:nilerr // the fields keep the table's order
 	}
 	var unknown []string
-	inPlace := len(names) >= len(t.Visible())
+	visible, hidden := len(t.Visible()), 0
+	inPlace := len(names) >= visible
 	for i, name := range names {
 		at := slices.IndexFunc(t.Columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, name) })
 		if at < 0 {
 			unknown = append(unknown, name)
+		} else if at >= visible {
+			hidden++
 		}
 		inPlace = inPlace && (at < 0 || at == i)
 	}
 	switch {
-	case !s.Partial && len(names) < len(t.Visible()) && load.ReplacesRows(t): // to omit a column would erase its values
-	case unknown == nil && (!inPlace || len(names) > len(t.Visible())):
+	case !s.Partial && len(names)-hidden < visible && load.ReplacesRows(t):
+		if hidden > 0 { // without those, the rows have too few fields and are bad
+			return invalid("the line of names lacks some columns of table %s, whose values the load would erase: "+
+				"send partial_columns: true to keep them, or give the names in the header columns", t.Name)
+		}
+	case unknown == nil && (!inPlace || len(names) > visible):
 		s.columns = names
 	case s.Partial && !inPlace:
 		s.columns = names

@@ -12,8 +12,8 @@ import (
 	"dorisgo/value"
 )
 
-// lint looks for signs that a body has another form than its options say. One that means wrong or lost
-// values fails the load or filters its row (load/mistakes.go). For any other, the client gets a warning.
+// lint looks for signs that a body has another form than its options say. If values would be wrong or lost,
+// it fails the load or filters the row (load/mistakes.go). Otherwise the client gets a warning.
 type lint struct {
 	// r is nil if nobody hears of it.
 	r *load.Rows
@@ -202,8 +202,8 @@ func (d *Decoder) repeatsHeader(line []byte) bool {
 	return d.want > 1 && bytes.Equal(line, d.lint.header)
 }
 
-// checkRow looks at a row that is split. It reports whether it has filtered the row, or the row is the header
-// that was to be skipped, which only blank lines or a title have kept from the start.
+// checkRow looks at a row that is split into its fields. It reports true if it has filtered the row, or if the row
+// is the header to skip, which came late because of blank lines or a title.
 func (d *Decoder) checkRow(line []byte) (done bool) {
 	w, r := &d.lint, d.lint.r
 	first, closely := !w.began, w.rows > 0

@@ -11,7 +11,10 @@ func (d *Decoder) Reset(in *load.Input) {
 	rr := d.row
 	clear(rr.fields)
 	clear(rr.order) // keys are learned again, since that is when a misspelled one is noticed
-	rr.order, rr.kept, rr.scratch, rr.rows = rr.order[:0], emptied(rr.kept), emptied(rr.scratch), nil
+	rr.order = rr.order[:0]
+	rr.kept = emptied(rr.kept)
+	rr.scratch = emptied(rr.scratch)
+	rr.rows = nil
 }
 
 func emptied(b []byte) []byte {

@@ -25,7 +25,7 @@ type rowReader struct {
 	asWritten []bool
 	// asJSON are the fields whose columns take strings in their quotes.
 	asJSON []bool
-	// integers are the fields whose numbers are rounded. A column could not tell them from strings.
+	// integers marks the fields for integer columns. Their numbers are rounded here, where they still differ from strings.
 	integers []bool
 	// documents are the fields whose columns read the strings within objects and arrays.
 	documents []bool
@@ -44,7 +44,7 @@ type rowReader struct {
 	escaped []bool
 	scratch []byte
 	content []byte
-	// rows hears of the keys that are not read.
+	// rows is told of the keys that no field takes.
 	rows *load.Rows
 	// unmatched are the fields whose paths have found nothing in this body so far.
 	unmatched []int
@@ -87,7 +87,8 @@ func newRowReader(m *load.Mapping, paths []Path) *rowReader {
 			rr.byName.add(strings.ToLower(m.FieldName(i)), i)
 		}
 		t, _ := m.FieldType(i)
-		rr.asWritten[i], rr.integers[i] = m.TakesWords(i), m.TakesIntegers(i)
+		rr.asWritten[i] = m.TakesWords(i)
+		rr.integers[i] = m.TakesIntegers(i)
 		rr.asJSON[i], rr.documents[i] = m.TakesJSON(i), t.IsJSON() || t.IsNested()
 		rr.blank[i].Start = block.MissingCell
 	}
@@ -154,7 +155,7 @@ func (rr *rowReader) collect(v value) (repeated []byte) {
 	return repeated
 }
 
-// These are the answers of lookup for a key that is not simply a field.
+// lookup returns one of these in place of a field.
 const (
 	unread = -1 - iota
 	// deleteMark is a key that is not read, and whose value may ask for a delete.

@@ -93,7 +93,7 @@ func (d *Decoder) start(r *load.Rows) (err error) {
 		}
 		d.cols[i] = len(wanted)
 		wanted = append(wanted, at)
-		if t, _ := d.m.FieldType(i); !t.IsVar() { // which could not hold nanoseconds anyway
+		if t, _ := d.m.FieldType(i); !t.IsVar() { // only a string could keep nanoseconds
 			continue
 		}
 		if cut, err := d.file.FirstCut(at); err != nil {

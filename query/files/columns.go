@@ -115,7 +115,8 @@ func (r *reading) addKeys(set *columnSet, in *load.Input, limit int) error {
 				set.add(key, stringType)
 			}
 		}
-		if limit -= b.Bytes(); limit <= 0 {
+		limit -= b.Bytes()
+		if limit <= 0 {
 			return errEnough
 		}
 		return nil
