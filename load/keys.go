@@ -65,6 +65,12 @@ func union(list, more []int) []int {
 // with the option CheckKeys. The slice is not to be changed.
 func (m *Mapping) KeyFields() []int { return m.keyFields }
 
+// GetsNewKeys reports whether the load leaves a part of each key to AUTO_INCREMENT.
+func (m *Mapping) GetsNewKeys() bool { return m.newKeys }
+
+// GivesSign reports whether a load into a UNIQUE KEY table says which of its rows are deletes.
+func (m *Mapping) GivesSign() bool { return m.sign >= 0 && !m.lacksSign }
+
 // survey notes the fields of conditions that a row has, and returns the parts for which it lacks one.
 func (r *Rows) survey(lacks func(field int) bool) (lacking partSet) {
 	if len(r.unseen) > 0 && !r.deleting {

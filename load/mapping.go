@@ -55,10 +55,12 @@ type Mapping struct {
 
 	// sign is the column of the delete sign, or -1.
 	sign int
-	// lacksSign says that the table takes deletes, and nothing in the load says which rows are deletes.
-	// marks are the source fields that may say it all the same.
+	// lacksSign says that the table takes deletes, but the load has no rule for them.
+	// marks are its unused source fields that are named like DeleteMarks.
 	lacksSign bool
 	marks     []int
+	// newKeys says that AUTO_INCREMENT gives each row its key.
+	newKeys bool
 	// parts is empty unless keys are checked. wholeKey are those that are key columns, and keyFields their fields.
 	parts     []keyPart
 	wholeKey  partSet
@@ -203,6 +205,8 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 	m.sign = slices.IndexFunc(t.Columns, func(c meta.Column) bool { return c.Name == meta.DeleteSignColumn })
 	m.bindConditions()
 	m.bindMarks(given)
+	auto := t.AutoColumn()
+	m.newKeys = auto >= 0 && t.Columns[auto].Key && !given[auto]
 	if o.CheckKeys && t.Keys != meta.DuplicateKeys {
 		m.bindKey(given)
 	}

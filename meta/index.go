@@ -25,7 +25,7 @@ type Index struct {
 	Name    string
 	Kind    IndexKind
 	Columns []string
-	// Detail is the condition of a Check, or what follows USING in an index that IsSearch.
+	// Detail is the condition of a Check, what follows USING in an index that IsSearch, or Enforced.
 	Detail string
 	// References is set for a ForeignKey.
 	References *Reference
@@ -41,6 +41,14 @@ type Reference struct {
 	DB, Table          string
 	Columns            []string
 	OnDelete, OnUpdate string
+}
+
+// Enforced is the Detail of each PrimaryKey that was declared after release 0.8.0.
+const Enforced = "ENFORCED"
+
+// EnforcesKey reports whether loads must refuse duplicate keys too. In other tables, RefuseDuplicates binds only INSERT.
+func (t *Table) EnforcesKey() bool {
+	return t.Props.RefuseDuplicates && slices.ContainsFunc(t.Indexes, func(x Index) bool { return x.Kind == PrimaryKey && x.Detail == Enforced })
 }
 
 // HasPrimaryKey reports whether the table's key was declared as MySQL's PRIMARY KEY.

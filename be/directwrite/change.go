@@ -18,7 +18,7 @@ import (
 // The result of the _bulk actions create and update depends on the stored row with the same key. So a load with such
 // actions reads the stored rows, decodes and commits under a table lease. A load with points in the hour that repeats
 // when clocks go back does the same, because its keys may belong to points of the other hour. So does a load
-// whose rows do not fit the table's key (record.Guard).
+// whose rows do not fit the table's key (record.Guard), and one whose table enforces a PRIMARY KEY.
 
 // maxChangeBytes bounds both the rows that such a load reads and the rows that it writes.
 const maxChangeBytes = 64 << 20
@@ -185,6 +185,9 @@ func (c *documentChange) add(row *record.Row, b *block.Block, n int) (reason str
 	if row.Action == record.Create && c.key.HasID && c.latestRow(key).Live {
 		row.Outcome = record.Exists
 		return "version conflict, document already exists: use the action index to replace it"
+	}
+	if c.needsNewKeys() && c.latestRow(key).Live && !c.key.GetsNewID(b, n) {
+		return write.DuplicateKey(c.stored, b, n).Error()
 	}
 	c.own[key] = write.KeyedRow{Block: b, N: n, Live: row.Action != record.Delete}
 	return ""

@@ -94,6 +94,7 @@ func (p *tablePart) isUrgent() bool {
 func (p *tablePart) open(mode meta.CommitMode) (*partSource, error) {
 	d := sources.Get().(*partSource)
 	d.tablePart, d.options = p, ingest.Options{Mode: mode.String(), Ratio: 1, RatioSet: true, Urgent: p.isUrgent(), Forward: true, SkipEmpty: true}
+	d.options.Replaces = true // a part checks its keys itself, row by row
 	p.s.pipeline.Open(&d.load, ingest.Request{
 		DB: p.head.Db, Table: p.table.Name, User: ingest.User{Name: p.head.User}, ClientAddr: p.head.Client,
 		Protocol:   ingest.Protocol{Module: audit.StreamLoad, Via: p.head.Protocol},

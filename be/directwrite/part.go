@@ -256,7 +256,16 @@ func (p *tablePart) newGuard() *record.Guard {
 
 // comparesRows reports whether the part's rows must be compared with the stored ones, under a table lease. g may be nil.
 func (p *tablePart) comparesRows(g *record.Guard) bool {
-	return g != nil && g.NeedsStored && p.mayLease()
+	return (g != nil && g.NeedsStored || p.needsNewKeys()) && p.mayLease()
+}
+
+// needsNewKeys reports whether the table's PRIMARY KEY could refuse a row. An action with an _id asks to replace its document.
+func (p *tablePart) needsNewKeys() bool {
+	if !p.stored.EnforcesKey() || p.key.HasID {
+		return false
+	}
+	auto := p.stored.AutoColumn()
+	return auto < 0 || !p.stored.Columns[auto].Key || slices.Contains(p.Places, auto)
 }
 
 // conflicts reports whether a value has a column of another type.

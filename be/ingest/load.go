@@ -39,6 +39,8 @@ type Load struct {
 	reader  reader
 	bad     badRows
 	group   write.GroupLoad
+	// onlyNew says that the load must check its keys.
+	onlyNew bool
 	// sharers counts the members of a shared load after the first.
 	sharers int
 }
@@ -113,6 +115,8 @@ func (l *Load) write(ctx context.Context) (err error) {
 	mode := l.Plan.Table.Props.CommitModeOf(l.Mode, l.Length == 0 || l.Label != "" || l.TwoPhase || l.Partitions != nil || l.Partial)
 	async := mode == meta.AsyncMode && l.Length >= 0
 	switch {
+	case l.onlyNew:
+		err = l.writeNewKeys(ctx)
 	case mode == meta.OffMode:
 		err = l.writeInTxn(ctx)
 	case mode == meta.AsyncMode && !async:
@@ -137,7 +141,7 @@ func (l *Load) writeInTxn(ctx context.Context) error {
 	start := time.Now()
 	n := &write.TxnLoad{
 		Table: l.Plan.Table, Label: o.Label, RequestID: l.id, Token: l.Token, TwoPhase: l.TwoPhase, Timeout: l.Timeout,
-		Blocks: src, Partial: src.rows.Partial(l.NewKeys), Job: l.Job,
+		Blocks: src, Partial: src.rows.Partial(l.NewKeys), Job: l.Job, OnlyNew: l.onlyNew,
 		// Only a begin keeps the rows from a partition that has taken the place of a named one.
 		Small:   l.Length > 0 && l.Length <= smallBody && l.Partitions == nil,
 		Clean:   func() bool { return src.done && src.rows.Counts().Filtered == 0 },

@@ -122,6 +122,8 @@ type Options struct {
 	Temporary  bool
 	// TwoPhase leaves the decision about the commit to the client.
 	TwoPhase bool
+	// Replaces says that the sender asks for rows to replace those with the same keys, even if the table enforces its key.
+	Replaces bool
 	// Partial says that the mapping is that of a partial update, which treats new keys as NewKeys says.
 	Partial bool
 	NewKeys load.NewKeys

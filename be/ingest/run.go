@@ -102,7 +102,11 @@ func (l *Load) prepare(ctx context.Context, src Source) (_ *load.Mapping, err er
 		l.Plan = new(*l.Plan)
 		l.Plan.Table, l.Plan.Awaited = l.Plan.Table.Temporaries(), nil
 	}
-	return src.Map(ctx, l)
+	m, err := src.Map(ctx, l)
+	if err != nil {
+		return nil, err
+	}
+	return m, l.planKeyCheck(m)
 }
 
 func (l *Load) run(ctx context.Context, src Source) (err error) {

@@ -103,6 +103,7 @@ func (d *batchSource) Map(ctx context.Context, l *ingest.Load) (*load.Mapping, e
 		return nil, err
 	}
 	if d.job.settings.Tombstones {
+		s.Replaces = true
 		if err := streamload.CheckDeletes(t, routine.DeleteOnTombstone); err != nil {
 			return nil, err
 		}

@@ -97,7 +97,7 @@ var headerRules = []headerRule{
 	{partialUpdateHeader, inStream | unsummed, "StarRocks' name for `partial_columns`", setStarRocksPartial},
 	{"unique_key_update_mode", inStream, "`UPSERT` (default), `UPDATE_FIXED_COLUMNS` (the same as `partial_columns`) or `UPDATE_FLEXIBLE_COLUMNS` (each JSON row updates only the fields that it has)", setUpdateMode},
 	{"partial_update_new_key_behavior", inStream, "what a partial update does with a key that is not in the table: `APPEND` (default) inserts it, `ERROR` fails the load", setNewKeyBehavior},
-	{"merge_type", 0, "for UNIQUE KEY tables: `APPEND` (default) stores the rows, `DELETE` deletes their keys, `MERGE` deletes the keys of rows that meet the header `delete` and stores the other rows", setMergeType},
+	{"merge_type", 0, "for UNIQUE KEY tables: `APPEND` (default) stores the rows, and if it is given replaces those of a [PRIMARY KEY](changes.md#insert-of-a-key-that-exists) too. `DELETE` deletes their keys. `MERGE` deletes the keys of rows that meet the header `delete` and stores the other rows", setMergeType},
 	{"delete", 0, "with `merge_type: MERGE`, a condition on the fields. Rows that meet it delete their keys", text(func(s *Settings) *string { return &s.deleteOn })},
 	{"where", 0, "a condition. Only rows that meet it are loaded", text(func(s *Settings) *string { return &s.where })},
 	{"hidden_columns", 0, "the names of [hidden columns](table-models.md#unique-key), such as `__DORIS_DELETE_SIGN__`, whose values follow the other fields in each row", text(func(s *Settings) *string { return &s.hiddenColumns })},
@@ -372,6 +372,7 @@ func setNewKeyBehavior(s *Settings, name, v string) error {
 }
 
 func setMergeType(s *Settings, _, v string) error {
+	s.Replaces = true
 	switch t := strings.ToUpper(v); t {
 	case "APPEND":
 		return nil

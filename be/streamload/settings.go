@@ -119,6 +119,7 @@ func (s *Settings) CheckTable(t *meta.Table) error {
 		s.Negated = sumColumns(t)
 	}
 	s.NewKeys = s.newKeys()
+	s.Replaces = s.Replaces || s.hiddenColumns != "" || s.JSONForm.Feed != ""
 	switch seq := t.Props.SequenceCol; {
 	case s.merge != "" && !unique:
 		return doriserr.New(doriserr.Analysis, "load by MERGE or DELETE is only supported in unique tables.")

@@ -169,7 +169,7 @@ func (in *Inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, job *
 		return nil, err
 	}
 	defer w.underWay.end(tx.ID)
-	written, err := w.Sink.WriteStream(ctx, tx, t, w.prepareRows(tx, t, partialOf(job.Load), w.visibleWait(job.Load), func(ctx context.Context) (*block.Block, error) {
+	written, err := w.Sink.WriteStream(ctx, tx, t, w.prepareItemRows(tx, t, job.Load, func(ctx context.Context) (*block.Block, error) {
 		defer context.AfterFunc(ctx, stopReading)() // a failed write ends the query
 		b, err, ok := next()
 		if !ok {

@@ -10,6 +10,7 @@ import (
 	"dorisgo/be/sink"
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/groupcommit"
 	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -106,9 +107,17 @@ func (w *Writer) prepareItem(ctx context.Context, tx sink.Txn, t *meta.Table, it
 		t, err = w.prepareTable(ctx, t, tx, item)
 	}
 	if err == nil {
-		rows, err = w.prepareRows(tx, t, partialOf(item), w.visibleWait(item), func(context.Context) (*block.Block, error) { return rows, nil })(ctx)
+		rows, err = w.prepareItemRows(tx, t, item, func(context.Context) (*block.Block, error) { return rows, nil })(ctx)
 	}
 	return t, rows, err
+}
+
+// prepareItemRows is prepareRows for the rows of a statement. An overwrite replaces the stored rows, but not its own.
+func (w *Writer) prepareItemRows(tx sink.Txn, t *meta.Table, item *bepb.LoadItem, rows groupcommit.Stream) groupcommit.Stream {
+	if item.Overwrite != nil && t.EnforcesKey() {
+		rows = distinctKeys(t, rows)
+	}
+	return w.prepareRows(tx, t, partialOf(item), w.visibleWait(item), rows)
 }
 
 // leaseTxn returns the transaction of a statement's table lease. The frontend begins and decides that transaction.

@@ -278,21 +278,33 @@ func (r *Round) apply(ctx context.Context, c *change, all *block.Block) {
 // commitRound commits the rows that compute makes, under a lease that keeps other commits out of the table.
 func (w *Writer) commitRound(ctx context.Context, r *Round, compute func(context.Context) *block.Block) (tx sink.Txn, err error) {
 	defer doriserr.Catch(w.Logger, &err)
-	begin := internalBegin(r.table, leaseTime)
-	begin.Uses, begin.WaitMs = []*fepb.Use{{TableId: r.table.ID, SchemaVersion: r.table.SchemaVersion, Read: true}}, roundWait.Milliseconds()
-	begin.TableEpoch = 0 // a lease writes into the partitions as they are at its commit
+	begin := asLease(internalBegin(r.table, leaseTime))
 	if tx, err = w.Sink.Begin(ctx, begin); err != nil {
 		return tx, err // a transaction that was begun nevertheless expires
 	}
 	_, err = w.drive(ctx, tx, commitOptions{wait: roundWait}, func(error) (payload, error) {
-		written, err := w.writeRound(ctx, begin, tx, r, compute)
+		written, err := w.underLease(ctx, begin, tx, r, func() (*sink.Written, error) {
+			rows := compute(ctx)
+			if rows.Rows() == 0 {
+				return &sink.Written{}, nil
+			}
+			return w.Sink.Write(ctx, tx, r.table, rows, false)
+		})
 		return payload{written: written}, err
 	})
 	return tx, err
 }
 
-// writeRound brings the rows to the replicas, and renews the lease meanwhile.
-func (w *Writer) writeRound(ctx context.Context, begin *fepb.BeginRequest, tx sink.Txn, r *Round, compute func(context.Context) *block.Block) (_ *sink.Written, err error) {
+// asLease makes a begin ask for a lease on its table.
+func asLease(begin *fepb.BeginRequest) *fepb.BeginRequest {
+	begin.Uses = []*fepb.Use{{TableId: begin.TableId, SchemaVersion: begin.SchemaVersion, Read: true}}
+	begin.WaitMs = roundWait.Milliseconds()
+	begin.TableEpoch = 0 // a lease writes into the partitions as they are at its commit
+	return begin
+}
+
+// underLease prepares r for reads, and renews the lease while write brings the rows to the replicas.
+func (w *Writer) underLease(ctx context.Context, begin *fepb.BeginRequest, tx sink.Txn, r *Round, write func() (*sink.Written, error)) (_ *sink.Written, err error) {
 	held, release := context.WithCancel(ctx)
 	var renewing sync.WaitGroup
 	defer renewing.Wait()
@@ -313,12 +325,9 @@ func (w *Writer) writeRound(ctx context.Context, begin *fepb.BeginRequest, tx si
 			bases = append(bases, &fepb.Base{PartitionId: p.ID, Version: v})
 		}
 	}
-	written := &sink.Written{}
-	rows := compute(ctx)
-	if rows.Rows() > 0 {
-		if written, err = w.Sink.Write(ctx, tx, r.table, rows, false); err != nil {
-			return nil, err
-		}
+	written, err := write()
+	if err != nil {
+		return nil, err
 	}
 	written.Bases = bases
 	return written, nil

@@ -38,6 +38,9 @@ type TxnLoad struct {
 	Blocks  Blocks
 	// Small says that the load has few rows, which may be read before its transaction begins.
 	Small bool
+	// OnlyNew fails the load at a key that it or the table has already. Such a load needs Written, and takes no Token,
+	// TwoPhase, Partial or Job.
+	OnlyNew bool
 	// Partial is nil unless the rows are a partial update.
 	Partial *load.Partial
 	// Clean reports whether Blocks has yielded its last row, and has filtered none. Only then may a partial update share its commit.
@@ -80,6 +83,9 @@ func (w *Writer) TxnCommit(ctx context.Context, n *TxnLoad) (TxnResult, error) {
 		}
 		return b, err
 	}}
+	if n.OnlyNew {
+		return w.commitNewKeys(ctx, n, blocks.next)
+	}
 	countFiltered := func() (int64, error) { return 0, nil }
 	if n.Written != nil {
 		countFiltered = sync.OnceValues(n.Written)

@@ -89,12 +89,9 @@ func (up *updater) deleteAtCommit(ctx context.Context, u *boundUpdate, matching 
 	case up.srv.Catalog.FeatureLevel() < meta.TxnDeleteLevel:
 		return up.txns.leave("until the cluster's upgrade is finished, a DELETE from " + modelName(t))
 	}
-	query := selectOf(&syntax.Call{Name: "count", Star: true})
-	if t.Keys == meta.AggregateKeys { // where a load need not add a row
-		query.Items = nil
-		for _, c := range t.Visible() {
-			query.Items = append(query.Items, &syntax.Item{Expr: &syntax.Column{Name: c.Name}})
-		}
+	query := selectOf()
+	for _, c := range t.Visible() {
+		query.Items = append(query.Items, &syntax.Item{Expr: &syntax.Column{Name: c.Name}})
 	}
 	query.From, query.Where = matching.From, matching.Where
 	tr, err := up.translateFor(ctx, u, query)

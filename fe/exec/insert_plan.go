@@ -136,6 +136,9 @@ func (in *inserter) prepareAlone(p *insertPlan, st *statement) error {
 		return in.txns.leave("an INSERT of some columns with enable_unique_key_partial_update")
 	case looks:
 		return doriserr.New(doriserr.Unsupported, "%s takes no REPLACE, IGNORE or ON DUPLICATE KEY UPDATE", what)
+	case !h.Overwrite && p.table.EnforcesKey():
+		return doriserr.New(doriserr.Unsupported, "%s cannot check the PRIMARY KEY of table %s: "+
+			`use INSERT OVERWRITE, or give the table the property "on_duplicate_key" = "replace"`, what, p.table.Name)
 	case h.Overwrite && st.token.Key != 0:
 		return noToken(what)
 	case h.Overwrite && len(p.target.Kept()) > 0:

@@ -37,6 +37,9 @@ func (s *Session) loadData(ctx context.Context, id [16]byte, st *ddl.LoadData, w
 		}
 	}
 	maps.Copy(settings, st.Settings)
+	if st.Replace {
+		settings["merge_type"] = "APPEND"
+	}
 	if _, given := settings["partial_columns"]; given {
 		settings["partial_update_new_key_behavior"] = s.vars.Text("partial_update_new_key_behavior")
 	}
@@ -45,11 +48,6 @@ func (s *Session) loadData(ctx context.Context, id [16]byte, st *ddl.LoadData, w
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.vars.InsertTimeout())
 	defer cancel()
-	if t.Props.RefuseDuplicates && !st.Replace && settings["partial_columns"] != "true" {
-		if err := s.inserts.checkEmpty(ctx, db.Name, t); err != nil {
-			return err
-		}
-	}
 	head := &bepb.LoadDataHead{Db: db.Name, Table: t.Name, User: s.vars.User, Client: s.addr.String()}
 	reply, err := s.srv.Dispatch.LoadData(ctx, head, settings, func(send func(io.Reader) error) error { return w.conn.LocalFile(ctx, st.File, send) })
 	if err != nil {

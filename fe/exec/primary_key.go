@@ -9,18 +9,6 @@ import (
 	"dorisgo/sql/translate"
 )
 
-// A load on a backend looks for no keys. These checks keep the statements that use one from overriding a PRIMARY KEY.
-
-// checkEmpty refuses a LOAD DATA that could replace rows.
-func (in *inserter) checkEmpty(ctx context.Context, db string, t *meta.Table) error {
-	n, err := in.countRows(ctx, db, t)
-	if err == nil && n > 0 {
-		return doriserr.New(doriserr.Unsupported, "LOAD DATA cannot check the PRIMARY KEY of table %s, which has rows: "+
-			"write REPLACE INTO TABLE to replace those with the same keys, or load another table and INSERT from there", t.Name)
-	}
-	return err
-}
-
 // checkDistinct fails if some of the rows that CREATE TABLE ... AS has loaded have replaced others.
 func (in *inserter) checkDistinct(ctx context.Context, db string, t *meta.Table, loaded int) error {
 	n, err := in.countRows(ctx, db, t)
@@ -30,7 +18,7 @@ func (in *inserter) checkDistinct(ctx context.Context, db string, t *meta.Table,
 	return err
 }
 
-// countRows needs no privilege, since a user who may only load gets these checks too.
+// countRows needs no privilege, since a user who may only load gets this check too.
 func (in *inserter) countRows(ctx context.Context, db string, t *meta.Table) (int64, error) {
 	query := selectOf(&syntax.Call{Name: "count", Star: true})
 	query.From = []syntax.Table{&syntax.TableName{DB: db, Name: t.Name}}

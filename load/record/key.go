@@ -139,8 +139,8 @@ func (k *Key) CheckDocument(fields [][]byte, repaired bool) (reason string) {
 	return ""
 }
 
-// getsNewID reports whether AUTO_INCREMENT will give row n of b a key of its own.
-func (k *Key) getsNewID(b *block.Block, n int) bool {
+// GetsNewID reports whether AUTO_INCREMENT will give row n of b a key of its own.
+func (k *Key) GetsNewID(b *block.Block, n int) bool {
 	return slices.ContainsFunc(k.Columns, func(at int) bool { return k.table.Columns[at].AutoIncrement && b.Col(at).IsNull(n) })
 }
 

@@ -143,7 +143,7 @@ func (c *Collisions) Check(row *Row, fields [][]byte, b *block.Block, n int) (re
 func (c *Collisions) CheckAgainst(taken bool, row *Row, fields [][]byte, b *block.Block, n int) (reason string) {
 	k := c.key
 	var room [128]byte
-	if k.getsNewID(b, n) {
+	if k.GetsNewID(b, n) {
 		return ""
 	}
 	stored := k.appendStored(room[:0], b, n)

@@ -40,15 +40,15 @@ func (s *Series) CheckTags(values []Value) (reason string) {
 		return ""
 	}
 	i := slices.IndexFunc(values, s.isOutside)
-	if i < 0 || s.getsNewID(values) {
+	if i < 0 || s.GetsNewID(values) {
 		return ""
 	}
 	name, cure := s.cure(values[i])
 	return fmt.Sprintf("column_name[%s], the tag is not in the table's key, so one series would overwrite another: %s", name, cure)
 }
 
-// getsNewID reports whether AUTO_INCREMENT gives a row a key of its own.
-func (s *Series) getsNewID(values []Value) bool {
+// GetsNewID reports whether AUTO_INCREMENT gives a row a key of its own.
+func (s *Series) GetsNewID(values []Value) bool {
 	auto := s.key.table.AutoColumn()
 	return slices.Contains(s.key.Columns, auto) && s.binding.presence(values, auto) == Absent
 }
@@ -59,7 +59,7 @@ func (s *Series) Check(recent *RecentKeys, batch *Batch, row *Row, b *block.Bloc
 		return ""
 	}
 	k, values := s.key, batch.Values(row)
-	if !slices.ContainsFunc(values, s.overwrites) || s.getsNewID(values) {
+	if !slices.ContainsFunc(values, s.overwrites) || s.GetsNewID(values) {
 		return ""
 	}
 	var tags uint64

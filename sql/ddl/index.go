@@ -314,6 +314,9 @@ func (b *builder) resolveIndex(d *IndexDef) error {
 		}
 	}
 	switch {
+	case d.Kind == meta.PrimaryKey:
+		d.Detail = meta.Enforced
+		return nil
 	case d.Kind == meta.PlainIndex && d.Using == "INVERTED" && len(d.Columns) == 1 && d.Properties == nil:
 		d.Detail = d.Using
 		return nil
