@@ -15,26 +15,24 @@ func (l *Load) planKeyCheck(m *load.Mapping) error {
 	case !l.onlyNew:
 		return nil
 	case l.Job.Progress != nil:
-		return l.cannotCheck("a Routine Load", "write WITH APPEND")
+		return l.cannotCheck("a job")
 	case l.TwoPhase:
-		return l.cannotCheck("a load with two_phase_commit", sendMergeType)
+		return l.cannotCheck("a two-phase commit")
 	case l.Temporary:
-		return l.cannotCheck("a load into temporary partitions", sendMergeType+" (REPLACE in LOAD DATA)")
+		return l.cannotCheck("a load into temporary partitions")
 	}
 	return nil
 }
 
-const sendMergeType = "send the header merge_type: APPEND"
-
-func (l *Load) cannotCheck(what, ask string) error {
-	return doriserr.New(doriserr.Unsupported, "%s cannot check the PRIMARY KEY of table %s: %s, or %s", what, l.Table, write.HowToReplace, ask)
+func (l *Load) cannotCheck(what string) error {
+	return doriserr.New(doriserr.Unsupported, "%s cannot check the PRIMARY KEY of table %s: %s%s", what, l.Table, write.HowToReplace, l.ReplaceHint)
 }
 
 // writeNewKeys runs a load that keeps other writers out of its table. It reads as many rows as it may hold beforehand,
 // so that they seldom wait for its client.
 func (l *Load) writeNewKeys(ctx context.Context) error {
 	if l.Token.Key != 0 {
-		return l.cannotCheck("a load with group_commit_token", sendMergeType)
+		return l.cannotCheck("a load with a token")
 	}
 	b, _, err := l.reader.collect(ctx, l.Limits.BlockBytes)
 	if err != nil {

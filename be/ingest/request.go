@@ -90,6 +90,8 @@ type Request struct {
 	// TimeoutHint ends the error of a load that reaches Options.Timeout, and DeadlineHint that of a load that
 	// reaches its caller's deadline. Only the protocols know how these limits are set.
 	TimeoutHint, DeadlineHint string
+	// ReplaceHint ends the error of a load that cannot check its keys, with the protocol's way to set Options.Replaces.
+	ReplaceHint string
 	*Options
 
 	// Limits and id are set by Open.

@@ -47,7 +47,9 @@ func (s *Service) newLoad(j *job) (ingest.Request, *batchSource, *meta.Table, er
 	if t, ok := s.Tables.Catalog.TableByID(j.TableID); ok {
 		if db, ok := s.Tables.Catalog.DatabaseByID(t.DBID); ok {
 			src := &batchSource{job: j, maxBytes: s.MaxRowBytes()}
-			return ingest.Request{DB: db.Name, Table: t.Name, User: ingest.User{Name: j.User}, Length: -1, Options: &src.settings.Options}, src, t, nil
+			return ingest.Request{
+				DB: db.Name, Table: t.Name, User: ingest.User{Name: j.User}, Length: -1, Options: &src.settings.Options, ReplaceHint: ", or write WITH APPEND",
+			}, src, t, nil
 		}
 	}
 	return ingest.Request{}, nil, nil, doriserr.New(doriserr.SchemaChanged, "table %d was dropped or replaced", j.TableID)

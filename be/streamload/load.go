@@ -82,7 +82,13 @@ func Open(p *ingest.Pipeline, r Request) (*Load, error) {
 	p.Open(&l.load, ingest.Request{
 		DB: r.DB, Table: r.Table, Protocol: protocols[r.Kind], Length: r.Length, ClientAddr: r.ClientAddr, Host: r.Host, Options: &s.Options,
 	})
-	if r.Kind != LoadData {
+	switch r.Kind {
+	case LoadData:
+		l.load.ReplaceHint = ", or write REPLACE INTO TABLE"
+	case StreamLoad:
+		l.load.ReplaceHint = ", or send the header merge_type: APPEND"
+		fallthrough
+	default:
 		l.load.TimeoutHint = ", see header timeout"
 	}
 	if err := l.parse(&r); err != nil {
