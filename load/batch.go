@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"dorisgo/block"
+	"dorisgo/value"
 )
 
 // batchRows is as many rows as keep the cells of a batch in the nearest cache.
@@ -224,8 +225,12 @@ func (r *Rows) appendField(b *block.Block, cs *block.Cells, t target, n int) boo
 		}
 		return true
 	}
+	plain := !value.HasOwnRule(c.Type(), r.m.table.Columns[t.col].Declared)
 	for i := 0; ; i++ {
-		if i = c.AppendCells(cs, t.field, i, n, &r.opts); i == n {
+		if plain {
+			i = c.AppendCells(cs, t.field, i, n, &r.opts)
+		}
+		if i == n {
 			return true
 		}
 		cell := cs.At[i*cs.Stride+t.field]

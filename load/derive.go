@@ -125,7 +125,7 @@ func (m *Mapping) constant(col int, v eval.Value) error {
 		v.Type.Scale = value.MaxDateTimeScale // a string gets all digits, as from a default
 	}
 	b := block.New([]value.Type{c.Type})
-	date, err := b.Col(0).Convert(value.RoundFor(v.For(c.Type).AppendText(nil), v.Type.Kind, c.Type.Kind), &m.opts)
+	date, err := m.convert(b.Col(0), col, value.RoundFor(v.For(c.Type).AppendText(nil), v.Type.Kind, c.Type.Kind), &m.opts)
 	if err != nil {
 		return err
 	}

@@ -2,9 +2,11 @@ package load
 
 import (
 	"bytes"
+	"math"
 	"slices"
 
 	"dorisgo/block"
+	"dorisgo/value"
 )
 
 // misreading is what a probe has found in a row.
@@ -56,7 +58,7 @@ func (r *Rows) probe(s *step, in, out *block.Block) (found map[result]misreading
 
 // suspects reports whether the Prober may find something for the probe in a row.
 func (p *Probe) suspects(in *block.Block, out *block.Column, row int) bool {
-	if p.Hidden || p.Finds == Unreadable && !out.IsNull(row) && !(p.Nested && bytes.Contains(out.Raw(row), []byte("null"))) {
+	if p.Hidden || p.Finds == Unreadable && !p.showsLoss(out, row) {
 		return false
 	}
 	return slices.ContainsFunc(p.Inputs, func(i int) bool {
@@ -69,6 +71,17 @@ func (p *Probe) suspects(in *block.Block, out *block.Column, row int) bool {
 			return p.Finds.possibleIn(c.Raw(row))
 		}
 	})
+}
+
+// showsLoss reports whether a result is or has a NULL, or is a float that may have overflowed.
+func (p *Probe) showsLoss(out *block.Column, row int) bool {
+	switch {
+	case out.IsNull(row):
+		return true
+	case out.Kind() == value.Float, out.Kind() == value.Double:
+		return math.IsNaN(out.Float64(row)) || math.IsInf(out.Float64(row), 0)
+	}
+	return p.Nested && bytes.Contains(out.Raw(row), []byte("null"))
 }
 
 // possibleIn is a quick look at a text that may hold several values.

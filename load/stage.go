@@ -266,7 +266,7 @@ func (r *Rows) appendDerived(row *stagedRow, d derivedColumn, from *block.Column
 	case d.condition:
 		appendSign(c, isTrue(from, i))
 		return
-	case !from.IsNull(i) && from.Type() == c.Type() && c.Type().Kind != value.String:
+	case !from.IsNull(i) && from.Type() == c.Type() && c.Type().Kind != value.String && !value.HasOwnRule(c.Type(), r.m.table.Columns[d.col].Declared):
 		c.AppendFrom(from, i)
 		return
 	case !from.IsNull(i):
@@ -291,7 +291,7 @@ func (r *Rows) misread(row, col int, found misreading, null bool) (reason string
 			return r.cannotConvert(col, string(value.TruncateUTF8(found.text, maxFlawText)), "its expression casts a text with a fraction to an integer; apply round() or truncate() first")
 		}
 	case found.how == Unreadable && !null && r.m.lossless:
-		return r.cannotConvert(col, string(value.TruncateUTF8(found.text, maxFlawText)), "a part of its expression gave NULL; "+askForNull)
+		return r.cannotConvert(col, string(value.TruncateUTF8(found.text, maxFlawText)), "a part of its expression gave NULL or went out of range; "+askForNull)
 	case !null:
 		r.note(row, col, found.how.flaw(), found.text)
 	case found.how == Unreadable && c.TakesNull():

@@ -61,7 +61,7 @@ const maxFlawText = 64
 // appendText appends the value of a text to the table's column col, or gives the reason to
 // filter the row and appends nothing.
 func (r *Rows) appendText(c *block.Column, col int, text []byte, strict bool) (reason string) {
-	date, err := c.Convert(text, &r.opts)
+	date, err := r.m.convert(c, col, text, &r.opts)
 	if err == nil {
 		if date != nil {
 			r.note(c.Len()-1, col, shortYear, date)
@@ -85,6 +85,16 @@ func (r *Rows) appendText(c *block.Column, col int, text []byte, strict bool) (r
 		c.AppendNull()
 	}
 	return reason
+}
+
+// convert is c.Convert for the table's column col, with the rule of its declared type.
+func (m *Mapping) convert(c *block.Column, col int, text []byte, o *block.ConvertOptions) (shortYear []byte, err error) {
+	if declared := m.table.Columns[col].Declared; declared != "" {
+		if text, err = value.AsDeclared(text, c.Type(), declared, o.Lossy); err != nil {
+			return nil, err
+		}
+	}
+	return c.Convert(text, o)
 }
 
 func appendSign(c *block.Column, on bool) {

@@ -68,9 +68,11 @@ func TestFloatsOfManyDigits(t *testing.T) {
 	seed := rand.Uint64()
 	rng := rand.New(rand.NewPCG(seed, 0))
 	for range 20_000 {
-		k, bits, most := Double, 64, 18
+		k := Double
+		bits, most := 64, 18
 		if rng.IntN(2) == 0 {
-			k, bits, most = Float, 32, 10
+			k = Float
+			bits, most = 32, 10
 		}
 		digits, fraction := rng.Uint64N(pow10[most-rng.IntN(4)])/10*10+1+rng.Uint64N(9), rng.IntN(most+1)
 		text := fmt.Sprintf("%0*d", fraction+1, digits)

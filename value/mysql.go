@@ -2,7 +2,10 @@ package value
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 )
 
@@ -39,4 +42,47 @@ func ExistingDate(b []byte, t Type, nullable bool) ([]byte, bool) {
 		}
 	}
 	return out, !bytes.Equal(out, b)
+}
+
+// HasOwnRule reports whether AsDeclared has a rule for a column whose type t stands in for one of MySQL's.
+func HasOwnRule(t Type, declared string) bool {
+	switch t.Kind {
+	case SmallInt:
+		return strings.HasPrefix(declared, "year")
+	case Decimal:
+		_, scale, _ := strings.Cut(declared, ",")
+		return t.Precision == MaxDecimalPrecision && scale != "" && !strings.HasPrefix(scale, strconv.Itoa(int(t.Scale))+")")
+	}
+	return false
+}
+
+// AsDeclared is a text as such a column is to get it. A YEAR of one or two digits gets its century, except for 0, which is how the
+// zero year is written. A DECIMAL that keeps fewer digits than were declared refuses to round, unless lossy is set.
+func AsDeclared(text []byte, t Type, declared string, lossy bool) ([]byte, error) {
+	if declared == "" || !HasOwnRule(t, declared) {
+		return text, nil
+	}
+	if t.Kind == SmallInt {
+		if year, ok := FullYear(string(text), string(text) == "00"); ok {
+			return strconv.AppendInt(nil, int64(year), 10), nil
+		}
+		return text, nil
+	}
+	n, ok := scanNumber(text)
+	n.exp += int(t.Scale)
+	if ok && !lossy && n.hasFraction() {
+		err := NewConvError(Malformed, t, text)
+		err.Reason = fmt.Sprintf("a %s keeps only %d digits after the point here; round the value, or declare the column with at most %d digits", declared, t.Scale, MaxDecimalPrecision)
+		return nil, err
+	}
+	return text, nil
+}
+
+// FullYear adds the century to a YEAR of one or two digits. As in MySQL, 0 means 2000 only in quotes.
+func FullYear(text string, quoted bool) (year int, ok bool) {
+	n, err := strconv.Atoi(text)
+	if n < 70 {
+		year = 100
+	}
+	return year + 1900 + n, err == nil && n < 100 && (n > 0 || n == 0 && quoted && len(text) <= 2)
 }

@@ -119,7 +119,7 @@ func (g *target) selectList(columns []int, set []assignment) (items []*syntax.It
 	}
 	for i, a := range set {
 		c := &g.Columns[a.column]
-		items = append(items, &syntax.Item{Expr: a.expr, Alias: "__new" + strconv.Itoa(i), Assigns: c.Name, Instant: c.Type.IsInstant(), Number: insert.TakesNumbers(c)})
+		items = append(items, &syntax.Item{Expr: a.expr, Alias: "__new" + strconv.Itoa(i), Assigns: c.Name, Instant: c.Type.IsInstant(), Target: c.Type.Kind})
 	}
 	return items
 }

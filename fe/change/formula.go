@@ -42,8 +42,7 @@ func (g *target) newFormula(input *meta.Table, set []assignment, where syntax.Ex
 	}
 	for _, a := range set {
 		text += len(a.expr.Source().Text)
-		if q, ok := newQuick(a.expr, input, g.alias, g.SQL.Now); ok {
-			q.into = g.Columns[a.column].Type
+		if q, ok := newQuick(a.expr, input, g.alias, g.SQL.Now, g.Columns[a.column].Type); ok {
 			f.quick = append(f.quick, q)
 		}
 	}

@@ -31,9 +31,9 @@ type quick struct {
 }
 
 // newQuick reports false if the expression needs the engine.
-func newQuick(e syntax.Expr, t *meta.Table, alias string, now time.Time) (quick, bool) {
-	q := quick{expr: e, now: now, columns: map[syntax.Expr]int{}}
-	trial := eval.Env{Mode: eval.Assignment, Now: now, Resolve: func(e syntax.Expr) (eval.Value, bool) {
+func newQuick(e syntax.Expr, t *meta.Table, alias string, now time.Time, into value.Type) (quick, bool) {
+	q := quick{expr: e, now: now, into: into, columns: map[syntax.Expr]int{}}
+	trial := eval.Env{Mode: eval.Assignment, Into: q.into.Kind, Now: now, Resolve: func(e syntax.Expr) (eval.Value, bool) {
 		if c, ok := e.(*syntax.Column); ok && c.DB == "" && (c.Table == "" || c.Table == alias) {
 			if at := columnIndex(t, c.Name); at >= 0 && !needsEngine(&t.Columns[at]) {
 				q.columns[e] = at
@@ -52,7 +52,7 @@ func needsEngine(c *meta.Column) bool {
 }
 
 func (q *quick) eval(r row) (cell, error) {
-	env := eval.Env{Mode: eval.Assignment, Now: q.now, Resolve: func(e syntax.Expr) (eval.Value, bool) {
+	env := eval.Env{Mode: eval.Assignment, Into: q.into.Kind, Now: q.now, Resolve: func(e syntax.Expr) (eval.Value, bool) {
 		return eval.Cell(r.b.Col(q.columns[e]), r.i), true
 	}}
 	v, err := env.Eval(q.expr)

@@ -10,6 +10,7 @@ import (
 	"dorisgo/fe/locks"
 	"dorisgo/sql/insert"
 	"dorisgo/sql/syntax"
+	"dorisgo/value"
 )
 
 // evaluator computes expressions that stand outside a query: those of SET, DO and VALUES, and calls of named locks.
@@ -78,9 +79,10 @@ func (ev *evaluator) compute(ctx context.Context, exprs []insert.Deferred, now t
 		if err != nil {
 			return nil, from, err
 		}
-		env.Instants, env.Numbers = make([]bool, len(some)), make([]bool, len(some))
+		env.Instants, env.Targets = make([]bool, len(some)), make([]value.Kind, len(some))
 		for i, e := range exprs[len(values):][:len(some)] {
-			env.Instants[i], env.Numbers[i], env.Strict = e.Instant, e.Number, e.Strict
+			env.Instants[i], env.Targets[i] = e.Instant, e.Target
+			env.Strict = e.Strict
 		}
 		tr, err := ev.translator.translate(ctx, text, selectOf(some...), env)
 		if err != nil {

@@ -32,7 +32,8 @@ func (in *inserter) insertSelect(ctx context.Context, p *insertPlan, st *stateme
 		return 0, err
 	}
 	env := in.translator.env()
-	env.Instants, env.Numbers, env.Strict = p.target.Instants(), p.target.Numbers(), p.target.Strict()
+	env.Instants, env.Targets = p.target.Instants(), p.target.Kinds()
+	env.Strict = p.target.Strict()
 	tr, err := in.translator.translate(ctx, st.text, q, env)
 	if err == nil {
 		err = p.target.CheckWidth(len(tr.Columns))

@@ -150,7 +150,8 @@ func (up *updater) translateFor(ctx context.Context, u *boundUpdate, query synta
 
 func (up *updater) changeEnv() change.Env {
 	env := up.translator.env()
-	env.AnyGrouped, env.Changes, env.Strict = false, true, up.vars.InsertStrict()
+	env.AnyGrouped, env.Changes = false, true
+	env.Strict = up.vars.InsertStrict()
 	return change.Env{
 		SQL: env, User: up.vars.User, FoundRows: up.countsMatched,
 		Engine: func() (*duck.DB, error) { return up.srv.formulas.open(up.srv) },

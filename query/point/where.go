@@ -145,7 +145,7 @@ func (f *From) comparison(left syntax.Expr, op syntax.Op, rows []syntax.Expr) (c
 	}
 	for i, e := range c.operands {
 		if l, ok := e.(*syntax.Literal); ok && function.IsYear(f.Table.Columns[c.cols[i%len(c.cols)]].Declared) {
-			if year, short := function.FullYear(l.Value, l.Kind == syntax.String); short {
+			if year, short := value.FullYear(l.Value, l.Kind == syntax.String); short {
 				c.operands[i] = &syntax.Literal{Span: l.Span, Kind: syntax.Integer, Value: strconv.Itoa(year)}
 			}
 		}

@@ -110,6 +110,7 @@ func (b *builder) addColumn(d *ColumnDef, at position) error {
 	if err := cmp.Or(b.columnName(d.Name), err); err != nil {
 		return err
 	}
+	b.completeDefault(&c)
 	if c.Initial, err = b.initial(&c, d); err != nil {
 		return err
 	}
@@ -192,6 +193,7 @@ func (b *builder) modifyColumn(d *ColumnDef, at position) error {
 	if strings.HasPrefix(was.Declared, "timestamp") && !was.Type.IsInstant() && c.Type.HasLocalZone() && !d.LocalZone {
 		c.Type.Precision = was.Type.Precision // a TIMESTAMP from before 0.9.0 has no zone, and a change of its default must not shift it
 	}
+	b.completeDefault(&c)
 	c.UniqueID, c.Name, c.Initial, c.Key = was.UniqueID, was.Name, was.Initial, was.Key || d.Key
 	if b.plain && !d.Key && keyTypeError(&c) != nil {
 		c.Key = false
@@ -226,6 +228,7 @@ func editColumn(name string, edit func(*meta.Column)) change {
 			return err
 		}
 		edit(&b.t.Columns[i])
+		b.completeDefault(&b.t.Columns[i])
 		return checkDefault(&b.t.Columns[i])
 	}
 }

@@ -1,6 +1,7 @@
 package ddl
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +18,8 @@ type BuildOptions struct {
 	AutoBuckets int
 	// MaxBuckets refuses more; 0 is no limit.
 	MaxBuckets int
+	// Zone is the session's; nil is UTC.
+	Zone *time.Location
 	// RequireKey is sql_require_primary_key.
 	RequireKey bool
 	// Warn, unless nil, hears of what the statement asks for and the table does not get.
@@ -31,6 +34,7 @@ const noKeysProperty = "enable_duplicate_without_keys_by_default"
 // Only Props.AutoBucket is set, for BUCKETS AUTO. The texts are those of Doris.
 func (c *CreateTable) Build(o BuildOptions) (*meta.Table, error) {
 	b := builder{c: c, t: &meta.Table{Name: c.Name.Table, Comment: c.Comment, Keys: c.Keys, MySQL: c.isMySQL()}}
+	b.now = b.now.In(cmp.Or(o.Zone, time.UTC))
 	b.warn(c.Lost...)
 	for _, step := range []func() error{
 		b.clauses, b.columns, b.autoIncrement, b.dropUnfitKey, b.keys, b.types,
@@ -109,6 +113,7 @@ func (b *builder) columns() error {
 		if err != nil {
 			return err
 		}
+		b.completeDefault(&col)
 		b.t.Columns = append(b.t.Columns, col)
 	}
 	return b.hasColumns(b.c.tuned)

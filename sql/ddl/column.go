@@ -88,6 +88,22 @@ func rounded(d *meta.Default, t value.Type) *meta.Default {
 	return literal(string(value.RoundFor([]byte(d.Text), value.Decimal, t.Kind)))
 }
 
+// completeDefault spells a literal default so that every writer reads it alike: a YEAR with its century, and an instant
+// with the offset of the session that sets it.
+func (b *builder) completeDefault(c *meta.Column) {
+	if c.Default == nil || c.Default.Kind != meta.DefaultLiteral {
+		return
+	}
+	text, _ := value.AsDeclared([]byte(c.Default.Text), c.Type, c.Declared, true) // a lossy conversion does not fail
+	if c.Type.IsInstant() && !value.NamesZone(text) {
+		clock := value.Clock{Zone: b.now.Location()}
+		if at, err := clock.Parse(text, c.Type.Scale); err == nil {
+			text = clock.Append(nil, at, c.Type.Scale)
+		}
+	}
+	c.Default = literal(string(text))
+}
+
 // loss is what some columns, or the table if there are none, do not get.
 type loss struct {
 	what    string

@@ -91,6 +91,9 @@ func (env *Env) resultType(op syntax.Op, l, r Value) (value.Type, error) {
 	if env.Mode == Values {
 		decimal = sl+sr > 0
 	}
+	if op == syntax.Div && env.Into >= value.TinyInt && env.Into <= value.LargeInt {
+		decimal = true // as in MySQL, so that 5 / 2 is rounded to 3
+	}
 	switch {
 	case env.Mode == Assignment && max(pl-sl, pr-sr)+max(sl, sr) >= value.MaxDecimalPrecision:
 		return value.Type{}, ErrDeclined // it might round or overflow, which the engine has to decide
@@ -98,7 +101,7 @@ func (env *Env) resultType(op syntax.Op, l, r Value) (value.Type, error) {
 		return doubleType, nil
 	case env.Mode == Values:
 		_, scale, more := exactDigits(op, l.Type, r.Type)
-		if more > 0 && env.Finer {
+		if more > 0 && env.finer() {
 			more += FinerDigits
 		}
 		return value.Type{Kind: value.Decimal, Scale: uint8(scale + more)}, nil

@@ -40,9 +40,8 @@ var ErrDeclined = errors.New("the expression needs the query engine")
 // Env is what an expression depends on besides its text.
 type Env struct {
 	Mode Mode
-	// Finer gives quotients FinerDigits more in mode Values, for a column that rounds the result.
-	// Without it, a quotient of DECIMALs is declined as an operand.
-	Finer bool
+	// Into is the kind of the column that gets the result, if that is known.
+	Into value.Kind
 	// Now is the time of the statement, in the session's zone.
 	Now time.Time
 	// Resolve is asked, in the order of the text, for each node that has no rule here: columns,
@@ -102,7 +101,7 @@ func (env *Env) apply(r rule, operands ...syntax.Expr) (v Value, err error) {
 		if args[i], err = env.Eval(e); err != nil {
 			return v, err
 		}
-		if op, ok := e.(*syntax.Binary); ok && op.Op == syntax.Div && args[i].Type.Kind == value.Decimal && !env.Finer {
+		if op, ok := e.(*syntax.Binary); ok && op.Op == syntax.Div && args[i].Type.Kind == value.Decimal && !env.finer() {
 			return v, ErrDeclined
 		}
 	}
@@ -111,6 +110,12 @@ func (env *Env) apply(r rule, operands ...syntax.Expr) (v Value, err error) {
 
 func wrongArguments(function string) error {
 	return doriserr.New(doriserr.Analysis, "wrong arguments of function %s", strings.ToUpper(function))
+}
+
+// finer reports whether quotients get FinerDigits more, for a column that rounds the result. Otherwise
+// a quotient of DECIMALs is declined as an operand.
+func (env *Env) finer() bool {
+	return env.Mode == Values && env.Into >= value.TinyInt && env.Into <= value.Decimal
 }
 
 // Numeral is a number literal with its sign, as it was written. The sign is no operator here,

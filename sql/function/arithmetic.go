@@ -70,7 +70,7 @@ func (t *Translator) nearest(x Value, typ value.Type, most string) *expr.Node {
 func (t *Translator) whole(x Value) Value {
 	x = Numbered(x)
 	if x.Class() == TextClass && x.Literal == nil {
-		return fromText(x, largeType)
+		return t.Conversions.read(x, fromText(x, largeType))
 	}
 	return t.Number(x)
 }

@@ -6,18 +6,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"dorisgo/doriserr"
 	"dorisgo/sql/expr"
 	"dorisgo/value"
 )
-
-// CheckCharset refuses a conversion to another character set, which would change the bytes of a text and how it sorts.
-func CheckCharset(name string) error {
-	if lower := strings.ToLower(name); name == "" || lower == "binary" || strings.HasPrefix(lower, "utf8") {
-		return nil
-	}
-	return doriserr.New(doriserr.Unsupported, "a conversion to character set %.40s is not supported: all texts are UTF-8, so leave it out, or sort by a column that has the key", name)
-}
 
 // roomForCharacters widens a type whose length a cast has taken for characters. That of a type counts bytes.
 func roomForCharacters(typ value.Type) value.Type {

@@ -62,9 +62,9 @@ func (t *Translator) Number(x Value) Value {
 		return NullOf(doubleType)
 	case TextClass:
 		if x.Literal != nil && x.Literal.String {
-			return numberOf(x.Literal)
+			return t.Conversions.read(x, numberOf(x.Literal))
 		}
-		return fromText(x, doubleType)
+		return t.Conversions.read(x, fromText(x, doubleType))
 	case DateClass:
 		if x.Type.Kind == value.Date {
 			return Typed(BigType, "CAST(strftime($1, '%Y%m%d') AS BIGINT)", x.Node)

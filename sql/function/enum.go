@@ -6,6 +6,7 @@ import (
 
 	"dorisgo/sql/expr"
 	"dorisgo/sql/token"
+	"dorisgo/value"
 )
 
 // MySQL's ENUM and SET are stored as texts, and its YEAR as an integer. Value.MySQLType tells them from other columns.
@@ -18,7 +19,7 @@ func IsEnumerated(declared string) bool {
 // IsYear reports whether a declared type is YEAR.
 func IsYear(declared string) bool { return declared == "year" || declared == "year(4)" }
 
-// Members are the strings in the declared type of an ENUM or a SET.
+// Members lists the strings in the declaration of an ENUM or a SET.
 func Members(declared string) (members [][]byte) {
 	lex := token.Lexer{Src: []byte(declared)}
 	for t := lex.Next(); t.Kind != token.EOF && t.Kind != token.Unterminated; t = lex.Next() {
@@ -29,8 +30,8 @@ func Members(declared string) (members [][]byte) {
 	return members
 }
 
-// Numbered is the position of an ENUM's member, from 1, or the bits of a SET's members. A text that
-// is no member counts as 0. Any other value stays.
+// Numbered converts an ENUM to its member's position, counted from 1, and a SET to its bit mask. A text that
+// is not a member counts as 0. Values of other types are returned unchanged.
 func Numbered(x Value) Value {
 	if !IsEnumerated(x.MySQLType) {
 		return x
@@ -50,22 +51,13 @@ func Numbered(x Value) Value {
 		"lambda __m: COALESCE(CAST(1 AS HUGEINT) << (list_position([$2], __m) - 1), 0)), 'sum') AS $3)", x.Node, list, typ)
 }
 
-// OrderKey is the SortKey of ORDER BY, which sorts members by their numbers. min and max compare their texts.
+// OrderKey is the SortKey for ORDER BY, which sorts an ENUM or a SET by number. As in MySQL, min and max compare the texts.
 func OrderKey(x Value) *expr.Node { return SortKey(Numbered(x)) }
 
-// FullYear is the year that a literal of one or two digits means beside a YEAR. Only as a string does 0 mean 2000.
-func FullYear(text string, quoted bool) (year int, ok bool) {
-	n, err := strconv.Atoi(text)
-	if n < 70 {
-		year = 100
-	}
-	return year + 1900 + n, err == nil && n < 100 && (n > 0 || n == 0 && quoted && len(text) <= 2)
-}
-
-// besideYear is x as it is compared with other.
+// besideYear adds the century to the literal x if it is compared with a YEAR.
 func besideYear(x, other Value) Value {
 	if x.Literal != nil && IsYear(other.MySQLType) {
-		if year, ok := FullYear(x.Literal.Text, x.Literal.String); ok {
+		if year, ok := value.FullYear(x.Literal.Text, x.Literal.String); ok {
 			return integerLiteral(strconv.Itoa(year)).Meaning(expr.Node{})
 		}
 	}

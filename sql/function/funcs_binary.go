@@ -20,7 +20,9 @@ var binaryFuncs = map[string]entry{
 	}),
 	// An odd number of digits gives an empty text.
 	"unhex": takes(1, 1, func(t *Translator, a []Value) (Value, error) {
-		return ofDigits(expr.SQL("(CASE WHEN regexp_full_match($1, '([0-9A-Fa-f]{2})*') THEN upper($1) WHEN $1 IS NOT NULL THEN '' END)", AsText(a[0]))), nil
+		valid := expr.SQL("regexp_full_match($1, '([0-9A-Fa-f]{2})*')", AsText(a[0]))
+		t.Conversions.substitute(expr.SQL("NOT $1", valid))
+		return ofDigits(expr.SQL("(CASE WHEN $2 THEN upper($1) WHEN $1 IS NOT NULL THEN '' END)", AsText(a[0]), valid)), nil
 	}).with(Parses),
 	// As texts, since 64 bits without a sign are beyond BIGINT.
 	"conv":      formula(StringType, "conv($1, CAST($2 AS VARCHAR), CAST($3 AS VARCHAR))", aText, aCount, aCount).with(Parses),
@@ -30,7 +32,7 @@ var binaryFuncs = map[string]entry{
 		return ofDigits(expr.SQL("(CASE WHEN regexp_full_match($1, '([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?') THEN hex(from_base64($1)) END)", s)), nil
 	}).with(Parses),
 	"compress":            takes(1, 1, recoded("compress_hex")),
-	"uncompress":          takes(1, 1, recoded("uncompress_hex")),
+	"uncompress":          takes(1, 1, recoded("uncompress_hex")).with(Parses),
 	"uncompressed_length": formula(BigType, "'0x0' || regexp_replace(regexp_extract($1, '^(.{8}).', 1), '(..)(..)(..)(..)', '\\4\\3\\2\\1')", hexDigits),
 
 	"is_ip_address_in_range": takes(2, 2, addressInRange),

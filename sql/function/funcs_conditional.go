@@ -35,6 +35,7 @@ func extreme(name string) rule {
 		if err := RequireScalars(name, a...); err != nil {
 			return Value{}, err
 		}
+		defer t.ignoreConversions()()
 		// Beside numbers or dates, a literal that spells one is compared as one.
 		others := ClassOf(CommonType(slices.DeleteFunc(slices.Clone(a), func(x Value) bool { return x.Class() == TextClass && x.Literal != nil })))
 		for i, x := range a {

@@ -12,21 +12,21 @@ import (
 )
 
 var jsonFuncs = map[string]entry{
-	"json_extract":         takes(2, many, jsonExtract).with(ExtractsJSON),
-	"jsonb_extract":        takes(2, many, jsonExtract).with(ExtractsJSON),
-	"json_extract_string":  takes(2, 2, jsonText).with(ExtractsJSON),
-	"jsonb_extract_string": takes(2, 2, jsonText).with(ExtractsJSON),
-	"get_json_string":      takes(2, 2, jsonString).with(ExtractsJSON),
-	"get_json_object":      takes(2, 2, jsonString).with(ExtractsJSON),
-	"json_extract_int":     takes(2, 2, jsonCast(IntType)).with(ExtractsJSON),
-	"jsonb_extract_int":    takes(2, 2, jsonCast(IntType)).with(ExtractsJSON),
-	"get_json_int":         takes(2, 2, jsonCast(IntType)).with(ExtractsJSON),
-	"json_extract_bigint":  takes(2, 2, jsonCast(BigType)).with(ExtractsJSON),
-	"jsonb_extract_bigint": takes(2, 2, jsonCast(BigType)).with(ExtractsJSON),
-	"get_json_bigint":      takes(2, 2, jsonCast(BigType)).with(ExtractsJSON),
-	"json_extract_double":  takes(2, 2, jsonCast(doubleType)).with(ExtractsJSON),
-	"jsonb_extract_double": takes(2, 2, jsonCast(doubleType)).with(ExtractsJSON),
-	"get_json_double":      takes(2, 2, jsonCast(doubleType)).with(ExtractsJSON),
+	"json_extract":         takes(2, many, jsonExtract),
+	"jsonb_extract":        takes(2, many, jsonExtract),
+	"json_extract_string":  takes(2, 2, jsonText),
+	"jsonb_extract_string": takes(2, 2, jsonText),
+	"get_json_string":      takes(2, 2, jsonString),
+	"get_json_object":      takes(2, 2, jsonString),
+	"json_extract_int":     takes(2, 2, jsonCast(IntType)),
+	"jsonb_extract_int":    takes(2, 2, jsonCast(IntType)),
+	"get_json_int":         takes(2, 2, jsonCast(IntType)),
+	"json_extract_bigint":  takes(2, 2, jsonCast(BigType)),
+	"jsonb_extract_bigint": takes(2, 2, jsonCast(BigType)),
+	"get_json_bigint":      takes(2, 2, jsonCast(BigType)),
+	"json_extract_double":  takes(2, 2, jsonCast(doubleType)),
+	"jsonb_extract_double": takes(2, 2, jsonCast(doubleType)),
+	"get_json_double":      takes(2, 2, jsonCast(doubleType)),
 	"json_unquote":         bare(StringType, `(CASE WHEN $1 LIKE '"%"' AND json_valid($1) THEN json_extract_string($1, '$') ELSE $1 END)`, aText),
 	"json_length": takes(1, 2, func(t *Translator, a []Value) (Value, error) {
 		s := aDocument(t, a[0])
@@ -40,9 +40,9 @@ var jsonFuncs = map[string]entry{
 		return Typed(BoolType, "(CASE WHEN $1 IS NOT NULL THEN json_compact($1) IS NOT NULL END)", AsText(a[0])), nil
 	}),
 
-	"json_extract_largeint": takes(2, 2, jsonCast(largeType)).with(ExtractsJSON),
-	"json_extract_bool":     takes(2, 2, jsonCast(BoolType)).with(ExtractsJSON),
-	"json_extract_isnull":   formula(BoolType, "json_type($1, $2) = 'NULL'", aDocument, aPath).with(ExtractsJSON),
+	"json_extract_largeint": takes(2, 2, jsonCast(largeType)),
+	"json_extract_bool":     takes(2, 2, jsonCast(BoolType)),
+	"json_extract_isnull":   formula(BoolType, "json_type($1, $2) = 'NULL'", aDocument, aPath),
 	"json_exists_path":      takes(2, 2, func(t *Translator, a []Value) (Value, error) { return hasPath(t, a[0], a[1]), nil }),
 	"json_contains_path":    orNull(BoolType, takes(3, syntax.MaxDepth, jsonContainsPath)),
 	"json_type":             atPath(StringType, jsonTypeName, aDocument),
@@ -78,7 +78,8 @@ func atPath(typ value.Type, sql expr.Template, params ...parameter) entry {
 }
 
 // aDocument is x as a text, NULL unless that is JSON: the engine's functions fail for anything else.
-func aDocument(_ *Translator, x Value) *expr.Node {
+func aDocument(t *Translator, x Value) *expr.Node {
+	t.readsDocument(x)
 	if x.IsVariant() {
 		return x.Node
 	}
@@ -87,6 +88,12 @@ func aDocument(_ *Translator, x Value) *expr.Node {
 		return s
 	}
 	return expr.SQL("(CASE WHEN json_valid($1) THEN $1 END)", s)
+}
+
+func (t *Translator) readsDocument(x Value) {
+	if x.Class() == TextClass && !x.Type.IsJSON() {
+		t.Conversions.read(x, AsJSON(x))
+	}
 }
 
 // aPath wants a literal path of the shape that both dialects read alike.
@@ -139,6 +146,7 @@ func jsonPath(t *Translator, a []Value, fn expr.Template) *expr.Node {
 	}
 	if !a[0].Type.IsJSON() && (a[0].Node.Kind == expr.Column || a[0].Node.Kind == expr.Constant) {
 		// This parses a column once, not twice. TRY takes no aggregate or subquery.
+		t.readsDocument(a[0])
 		return expr.SQL("CAST(TRY("+fn+"($1, $2)) AS VARCHAR)", AsText(a[0]), aPath(t, a[1]))
 	}
 	return expr.SQL("CAST("+fn+"($1, $2) AS VARCHAR)", aDocument(t, a[0]), aPath(t, a[1]))
@@ -205,6 +213,7 @@ func jsonEdit(verb string) rule {
 				return Value{}, err
 			}
 		}
+		t.readsDocument(a[0])
 		doc := AsText(a[0])
 		if a[0].IsVariant() {
 			doc = a[0].Node
@@ -262,6 +271,8 @@ func jsonString(t *Translator, a []Value) (Value, error) {
 
 func jsonCast(typ value.Type) rule {
 	return func(t *Translator, a []Value) (Value, error) {
-		return t.Cast(Value{Node: jsonPath(t, a, "json_extract"), Type: jsonType}, typ)
+		found := Value{Node: jsonPath(t, a, "json_extract"), Type: jsonType}.Meaning(expr.Node{Kind: expr.Call, Name: "json_extract", Args: NodesOf(a)})
+		x, err := t.Cast(found, typ)
+		return t.Conversions.read(found, x), err
 	}
 }

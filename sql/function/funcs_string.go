@@ -16,10 +16,7 @@ import (
 
 var stringFuncs = map[string]entry{
 	// CONVERT(x USING charset): all texts are UTF-8.
-	"convert": takes(1, 2, func(t *Translator, a []Value) (Value, error) {
-		if len(a) == 2 {
-			t.refuse(CheckCharset(LiteralText(a[1])))
-		}
+	"convert": takes(1, 2, func(_ *Translator, a []Value) (Value, error) {
 		return Value{Node: AsText(a[0]), Type: StringType}, nil
 	}),
 

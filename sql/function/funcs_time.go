@@ -14,7 +14,7 @@ import (
 // '-100:30:00', and the time of a date.
 var timeFuncs = map[string]entry{
 	"time": takes(1, 1, func(t *Translator, a []Value) (Value, error) {
-		return timeOf(aTime(t, a[0]), t.timeScale(a)), nil
+		return t.timeOf(aTime(t, a[0]), t.timeScale(a)), nil
 	}),
 	"addtime":     addTime("addtime", " + "),
 	"subtime":     addTime("subtime", " - "),
@@ -24,9 +24,9 @@ var timeFuncs = map[string]entry{
 	"sec_to_time": takes(1, 1, func(t *Translator, a []Value) (Value, error) {
 		if n := t.Number(a[0]); n.Class() == FloatClass || n.Class() == DecimalClass && n.Type.Scale > 0 {
 			seconds := expr.SQL("CASE WHEN isnan($1) THEN NULL WHEN abs($1) > 1e7 THEN sign($1) * 1e7 ELSE $1 END", aDouble(t, n))
-			return timeOf(expr.SQL("CAST($1 * 1000000 AS BIGINT)", seconds), value.MaxDateTimeScale), nil
+			return t.timeOf(expr.SQL("CAST($1 * 1000000 AS BIGINT)", seconds), value.MaxDateTimeScale), nil
 		}
-		return timeOf(expr.SQL("(CAST($1 AS HUGEINT) * 1000000)", t.count(a[0])), 0), nil
+		return t.timeOf(expr.SQL("(CAST($1 AS HUGEINT) * 1000000)", t.count(a[0])), 0), nil
 	}),
 	"maketime": takes(3, 3, makeTime),
 }
@@ -88,7 +88,8 @@ func (t *Translator) timeScale(a []Value) (scale int) {
 }
 
 // timeOf makes a TIME of microseconds: it keeps them in range, and cuts off digits beyond scale.
-func timeOf(micros *expr.Node, scale int) Value {
+func (t *Translator) timeOf(micros *expr.Node, scale int) Value {
+	t.Conversions.substitute(expr.SQL("abs($1) >= "+maxTime+" + 1000000", micros))
 	unit := "1" + strings.Repeat("0", value.MaxDateTimeScale-scale)
 	const clamped = "CASE WHEN abs($1) > " + maxTime + " THEN sign($1) * " + maxTime + " ELSE $1 END"
 	return Typed(timeType(uint8(scale)), "(CAST($1 AS BIGINT) // $2 * $2)", expr.SQL(clamped, micros), unit)
@@ -137,14 +138,14 @@ func makeTime(t *Translator, a []Value) (Value, error) {
 	}
 	const micros = "(CASE WHEN $2 BETWEEN 0 AND 59 AND $3 >= 0 AND $3 < 60 THEN " +
 		"CAST($1 AS HUGEINT) * 3600000000 + if($1 < 0, -1, 1) * ($2 * 60000000 + TRY_CAST($3 * 1000000 AS BIGINT)) END)"
-	return timeOf(expr.SQL(micros, t.count(a[0]), t.count(a[1]), aDouble(t, seconds)), scale), nil
+	return t.timeOf(expr.SQL(micros, t.count(a[0]), t.count(a[1]), aDouble(t, seconds)), scale), nil
 }
 
 // addTime is addtime or subtime: the result is a DATETIME for a date, and a TIME for a time. Where only
 // the row says which of them a text holds, it is a text, as in MySQL.
 func addTime(name string, sign expr.Template) entry {
 	toTime := func(t *Translator, a []Value) Value {
-		return timeOf(expr.SQL("($1"+sign+"$2)", parsedTime(a[0]), aTime(t, a[1])), t.timeScale(a))
+		return t.timeOf(expr.SQL("($1"+sign+"$2)", parsedTime(a[0]), aTime(t, a[1])), t.timeScale(a))
 	}
 	toDate := takes(2, 2, func(t *Translator, a []Value) (Value, error) {
 		return Typed(datetime(uint8(t.timeScale(a))), "in_calendar($1"+sign+"to_microseconds($2))", aTimestamp(t, a[0]), aTime(t, a[1])), nil
@@ -173,7 +174,7 @@ func timeDiff(t *Translator, a []Value) (Value, error) {
 		}
 		stamps[i] = expr.SQL("epoch_us($1)", aTimestamp(t, x))
 	}
-	return timeOf(expr.SQL("COALESCE($1 - $2, $3 - $4)", times[0], times[1], stamps[0], stamps[1]), t.timeScale(a)), nil
+	return t.timeOf(expr.SQL("COALESCE($1 - $2, $3 - $4)", times[0], times[1], stamps[0], stamps[1]), t.timeScale(a)), nil
 }
 
 // timeFormat is date_format for a time, which may have a sign and more than 23 hours.

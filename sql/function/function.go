@@ -44,7 +44,6 @@ const (
 	TestsNull                       // it has an answer for NULL
 	Parses                          // it gives NULL for an argument that it cannot read
 	ParsesNumber                    // it reads all arguments as numbers
-	ExtractsJSON                    // it takes the value at a path out of a document
 	EditsText                       // it never fails on the text that is its first argument
 	OfSession                       // its result depends on who calls it
 	OfSets                          // it makes or takes a BITMAP or an HLL

@@ -264,7 +264,7 @@ func (t *Translator) CallWithLambda(name string, l Lambda, args []Value) (Value,
 	return o.around(x), err
 }
 
-// ignoreConversions is for a lambda: the probes of a load stand outside of it, where its parameters mean nothing.
+// ignoreConversions is for those that lose nothing, and for a lambda, outside of which its parameters mean nothing.
 func (t *Translator) ignoreConversions() (restore func()) {
 	outer := t.Conversions
 	t.Conversions = nil

@@ -35,7 +35,7 @@ type Translator struct {
 	Grouping bool
 	// FinerScale, unless it is 0, is the scale of the current calculation with DECIMALs: see the function of that name.
 	FinerScale int
-	// Conversions collects those of the current node of a load; nil for none.
+	// Conversions collects those of the current node, if its value is stored; nil for none.
 	Conversions *Conversions
 
 	// Refusal is the first error of a conversion, which the node that asked for it returns.
@@ -54,8 +54,31 @@ type Translator struct {
 	lambdas int
 }
 
-// Conversions are the texts that an operation reads as dates and as integers.
-type Conversions struct{ Dates, Integers []Value }
+// Conversions are what a rule does to its arguments that may lose a value.
+type Conversions struct {
+	// Dates and Integers are the texts that it reads as such.
+	Dates, Integers []Value
+	Readings        []Reading
+	// Substitutes are the conditions under which its result is only a stand-in, such as the largest TIME.
+	Substitutes []*expr.Node
+}
+
+// Reading is a text and what a rule has made of it, which is NULL if the text is unreadable.
+type Reading struct{ From, To Value }
+
+// read records a Reading of an argument, and returns its result. The members of an argument are out of reach for a check.
+func (c *Conversions) read(from, to Value) Value {
+	if c != nil && from.Node.Kind < expr.Part && to.Literal == nil {
+		c.Readings = append(c.Readings, Reading{from, to})
+	}
+	return to
+}
+
+func (c *Conversions) substitute(condition *expr.Node) {
+	if c != nil {
+		c.Substitutes = append(c.Substitutes, condition)
+	}
+}
 
 // note records that x is converted to a type.
 func (c *Conversions) note(x Value, typ value.Type) {

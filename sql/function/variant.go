@@ -56,6 +56,7 @@ func asVariant(x Value) Value {
 // an object. A part of a document does either.
 func (t *Translator) variantMember(x, which Value) Value {
 	if which.Type.IsJSON() && !which.Null {
+		defer t.ignoreConversions()() // it need not be a number
 		which = asVariant(which)
 		element, member := t.variantMember(x, t.Number(which)), t.variantMember(x, Value{Node: AsText(which), Type: StringType})
 		return Typed(VariantType, "COALESCE($1, $2)", element.Node, member.Node)

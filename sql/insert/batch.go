@@ -15,7 +15,7 @@ const minBatchRows = 6
 // or a warning, readBatch leaves no trace and returns false, so that readRow alone decides which row is blamed.
 func (d *Decoder) readBatch(b *block.Block) bool {
 	p, width := d.params, len(d.target.cols)
-	if p == nil || d.row < d.nextBatch || len(p.types) < minBatchRows*width || len(p.long) > 0 || d.noBatches || d.yearColumns() != nil {
+	if p == nil || d.row < d.nextBatch || len(p.types) < minBatchRows*width || len(p.long) > 0 || d.noBatches || d.ownRules() != nil {
 		return false
 	}
 	most := rowsBetweenChecks - (d.row+1)%rowsBetweenChecks

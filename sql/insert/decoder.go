@@ -10,6 +10,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/sql/badrows"
 	"dorisgo/sql/token"
+	"dorisgo/value"
 )
 
 // Decoder turns VALUES lists into rows of a block. Its zero value is ready; a
@@ -39,9 +40,9 @@ type Decoder struct {
 	src    []byte
 	pos    int
 	target *Target
-	// years are the yearColumns of the table yearsOf.
-	years   []int
-	yearsOf *meta.Table
+	// ruled are the ownRules of the table ruledOf.
+	ruled   []int
+	ruledOf *meta.Table
 	params  *Params
 	// row is the number of the row being read, from 1; at is the block column
 	// being filled.
@@ -244,8 +245,10 @@ func (d *Decoder) endRow(b *block.Block, bad bool) error {
 			return err
 		}
 	}
-	for _, at := range d.yearColumns() {
-		completeYear(b.Col(at))
+	for _, at := range d.ownRules() {
+		if c := b.Col(at); c.Kind() == value.SmallInt {
+			completeYear(c)
+		}
 	}
 	return d.admit(b)
 }

@@ -15,7 +15,7 @@ import (
 // place, from 1, and members of a SET by its bits.
 func (d *Decoder) numeral(c *block.Column, text []byte, from value.Kind) error {
 	if c.Kind() != value.VarChar {
-		return d.text(c, value.RoundFor(text, from, c.Kind()))
+		return d.unquoted(c, value.RoundFor(text, from, c.Kind()))
 	}
 	declared := d.target.table.Columns[d.at].Declared
 	isEnum := strings.HasPrefix(declared, "enum(")
@@ -51,23 +51,23 @@ func (g *Target) membersOf(col int) [][]byte {
 	return g.members[col]
 }
 
-// yearColumns are those of the target's columns whose type is YEAR.
-func (d *Decoder) yearColumns() []int {
-	if t := d.target.table; d.yearsOf != t {
-		d.yearsOf, d.years = t, nil
+// ownRules are those of the target's columns for which value.HasOwnRule.
+func (d *Decoder) ownRules() []int {
+	if t := d.target.table; d.ruledOf != t {
+		d.ruledOf, d.ruled = t, nil
 		for i := range t.Columns {
-			if function.IsYear(t.Columns[i].Declared) {
-				d.years = append(d.years, i)
+			if value.HasOwnRule(t.Columns[i].Type, t.Columns[i].Declared) {
+				d.ruled = append(d.ruled, i)
 			}
 		}
 	}
-	return d.years
+	return d.ruled
 }
 
 // completeYear makes 1999 of the 99 that was just appended to a YEAR.
 func completeYear(c *block.Column) {
 	row := c.Len() - 1
-	if year, ok := function.FullYear(strconv.FormatInt(c.Int64(row), 10), false); ok && !c.IsNull(row) {
+	if year, ok := value.FullYear(strconv.FormatInt(c.Int64(row), 10), false); ok && !c.IsNull(row) {
 		binary.LittleEndian.PutUint16(c.Raw(row), uint16(year))
 	}
 }

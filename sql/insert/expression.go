@@ -35,7 +35,7 @@ func (d *Decoder) evaluate(c *block.Column) error {
 	if err != nil {
 		return err
 	}
-	env := eval.Env{Mode: eval.Values, Finer: TakesNumbers(&d.target.table.Columns[d.at]), Now: d.target.now, Resolve: d.resolve}
+	env := eval.Env{Mode: eval.Values, Into: c.Kind(), Now: d.target.now, Resolve: d.resolve}
 	v, err := env.Eval(e)
 	switch {
 	case errors.Is(err, eval.ErrDeclined):
@@ -116,11 +116,12 @@ func (d *Decoder) resolve(e syntax.Expr) (eval.Value, bool) {
 	}
 }
 
-// Deferred is an expression for Decoder.Compute. Instant and Number say that its column holds instants or numbers,
+// Deferred is an expression for Decoder.Compute. Target is the kind of its column, Instant says that this holds instants,
 // and Strict that a failed conversion fails the statement.
 type Deferred struct {
-	SQL                     []byte
-	Instant, Number, Strict bool
+	SQL             []byte
+	Target          value.Kind
+	Instant, Strict bool
 }
 
 // maxDeferred bounds the work that one statement gives to Compute.
@@ -142,7 +143,7 @@ func (d *Decoder) delegate(c *block.Column, start place) error {
 	case len(d.deferred) == maxDeferred:
 		return doriserr.New(doriserr.ExceededLimit, "VALUES has more than %d expressions: split the statement", maxDeferred)
 	}
-	d.deferred = append(d.deferred, Deferred{expr, c.Type().IsInstant(), TakesNumbers(&d.target.table.Columns[d.at]), d.target.strict})
+	d.deferred = append(d.deferred, Deferred{expr, c.Kind(), c.Type().IsInstant(), d.target.strict})
 	c.AppendNull()
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"dorisgo/block"
+	"dorisgo/sql/function"
 	"dorisgo/sql/token"
 	"dorisgo/value"
 )
@@ -48,7 +49,19 @@ func (d *Decoder) ends(p int) bool {
 // text appends b by the rules of the column's type. What is too long for a CHAR
 // or VARCHAR is cut at a character's edge unless the target is strict.
 func (d *Decoder) text(c *block.Column, b []byte) error {
-	err := d.appendText(c, b, &d.target.opts)
+	if string(b) == "0" && function.IsYear(d.target.table.Columns[d.at].Declared) {
+		b = []byte("00") // unlike the number, it means 2000
+	}
+	return d.unquoted(c, b)
+}
+
+// unquoted is text for what may have been a number.
+func (d *Decoder) unquoted(c *block.Column, b []byte) error {
+	b, err := value.AsDeclared(b, c.Type(), d.target.table.Columns[d.at].Declared, d.target.opts.Lossy)
+	if err != nil {
+		return err
+	}
+	err = d.appendText(c, b, &d.target.opts)
 	if err != nil {
 		err = d.mend(c, b, err)
 	}

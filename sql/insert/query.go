@@ -3,12 +3,12 @@ package insert
 import (
 	"cmp"
 	"errors"
-	"slices"
 	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/sql/function"
 	"dorisgo/value"
 )
 
@@ -29,18 +29,13 @@ func (g *Target) Instants() []bool {
 	return instants
 }
 
-// Numbers is Instants for columns of numbers.
-func (g *Target) Numbers() []bool {
-	numbers := make([]bool, g.Width())
-	for i := range numbers {
-		numbers[i] = TakesNumbers(g.Column(i))
+// Kinds are those of the columns to which the values of a row go.
+func (g *Target) Kinds() []value.Kind {
+	kinds := make([]value.Kind, g.Width())
+	for i := range kinds {
+		kinds[i] = g.Column(i).Type.Kind
 	}
-	return numbers
-}
-
-// TakesNumbers reports whether a column rounds a number to its own digits.
-func TakesNumbers(c *meta.Column) bool {
-	return c.Type.Kind >= value.TinyInt && c.Type.Kind <= value.Decimal
+	return kinds
 }
 
 // Converter turns the result of a query into rows of a table. Each value is treated
@@ -67,7 +62,7 @@ func (c *Converter) Assign(dst *block.Column, at int, src *block.Column, row int
 	if err := c.d.convert(dst, src, row); err != nil {
 		return c.d.rejected(dst, err, new(bool))
 	}
-	if slices.Contains(c.d.yearColumns(), at) {
+	if function.IsYear(c.d.target.table.Columns[at].Declared) {
 		completeYear(dst)
 	}
 	return nil

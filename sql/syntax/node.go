@@ -330,8 +330,9 @@ type Item struct {
 	Alias string
 	// Assigns is the column that gets the value, in the query that a program builds for an UPDATE.
 	Assigns string
-	// Instant and Number say that this column holds instants or numbers.
-	Instant, Number bool
+	// Target is the kind of this column, and Instant says that it holds instants.
+	Target  value.Kind
+	Instant bool
 }
 
 // SetOp is Union, Intersect or Except of two queries.

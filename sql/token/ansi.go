@@ -5,7 +5,8 @@ import "bytes"
 // QuotesAsBackticks rewrites the names that the SQL mode ANSI_QUOTES allows in double quotes.
 // The list after PROPERTIES holds no names, and stays as it is.
 func QuotesAsBackticks(sql []byte, noBackslash bool) (out []byte) {
-	l, copied, properties := Lexer{Src: sql, NoBackslash: noBackslash}, 0, false
+	l := Lexer{Src: sql, NoBackslash: noBackslash}
+	copied, properties := 0, false
 	for t := l.Next(); t.Kind != EOF; t = l.Next() {
 		switch {
 		case t.IsWord(sql, "PROPERTIES"):

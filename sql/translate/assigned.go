@@ -1,6 +1,7 @@
 package translate
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -12,8 +13,8 @@ import (
 	"dorisgo/value/sets"
 )
 
-// A write would store NULL without a word where a conversion or a division gives NULL. So it fails there
-// instead, unless the statement says that NULL is meant: by TRY_CAST, by NULLIF, by ifnull, or in a condition.
+// A write fails where a conversion, a function or a division would turn a value into NULL or into a stand-in,
+// unless the statement says that NULL is meant: by TRY_CAST, by NULLIF, by ifnull, or in a condition.
 
 // anyColumn is the target of a value in any query of a write. It names no column, since equal expressions must stay equal.
 const anyColumn = "a value to store"
@@ -30,6 +31,9 @@ func (b *binder) assign(e syntax.Expr, target string) {
 		for _, arg := range valueArgs(e) {
 			mark(arg)
 		}
+		for _, arg := range attempts(e) {
+			b.attempt(arg, target)
+		}
 	}
 	mark(e)
 	syntax.Walk(e, func(n syntax.Node) bool {
@@ -42,6 +46,30 @@ func (b *binder) assign(e syntax.Expr, target string) {
 	})
 }
 
+// attempt notes the nodes whose value may be stored, although their NULL is meant.
+func (b *binder) attempt(e syntax.Expr, target string) {
+	b.attempted[e] = target
+	for _, arg := range slices.Concat(valueArgs(e), attempts(e)) {
+		b.attempt(arg, target)
+	}
+}
+
+// attempts are the arguments of ifnull and its kin that have a fallback.
+func attempts(e syntax.Expr) []syntax.Expr {
+	if call, ok := e.(*syntax.Call); ok && len(call.Args) > 0 && slices.Contains([]string{"coalesce", "ifnull", "nvl"}, call.Name) {
+		return call.Args[:len(call.Args)-1]
+	}
+	return nil
+}
+
+// target is what the value of a node is stored as, or "". An attempt outside of an aggregate must keep the form of its key of GROUP BY.
+func (b *binder) target(e syntax.Expr, sc *scope) string {
+	if sc.grouping() && sc.inAggregate == 0 {
+		return b.assigned[e]
+	}
+	return cmp.Or(b.assigned[e], b.attempted[e])
+}
+
 // valueArgs are the arguments of a node that pass their NULL on.
 func valueArgs(e syntax.Expr) (args []syntax.Expr) {
 	switch e := e.(type) {
@@ -50,10 +78,15 @@ func valueArgs(e syntax.Expr) (args []syntax.Expr) {
 			return []syntax.Expr{e.X}
 		}
 	case *syntax.Unary:
-		if e.Op == syntax.Minus || e.Op == syntax.BitNot {
+		if e.Op == syntax.Minus || e.Op == syntax.BitNot || e.Op == syntax.Not {
 			return []syntax.Expr{e.X}
 		}
+	case *syntax.Between:
+		return []syntax.Expr{e.X, e.Low, e.High}
 	case *syntax.Binary:
+		if list, ok := e.Right.(*syntax.Tuple); ok && (e.Op == syntax.In || e.Op == syntax.NotIn) {
+			return append([]syntax.Expr{e.Left}, list.Items...)
+		}
 		if slices.Contains(calculations, e.Op) || function.Compares(e.Op) && e.Op != syntax.NullSafeEqual && e.Quantifier == "" {
 			return []syntax.Expr{e.Left, e.Right}
 		}
@@ -65,20 +98,33 @@ func valueArgs(e syntax.Expr) (args []syntax.Expr) {
 			args = append(args, e.Else)
 		}
 	case *syntax.Call:
-		switch {
-		case e.Name == "if" && len(e.Args) == 3:
-			return e.Args[1:]
-		case e.Name == "nullif" && len(e.Args) == 2:
-			return e.Args[:1]
-		case e.Name == "array_map" && takesLambda(e):
-			return []syntax.Expr{e.Args[0].(*syntax.Lambda).Body}
-		case len(e.Args) > 0 && slices.Contains([]string{"coalesce", "ifnull", "nvl"}, e.Name):
-			return e.Args[len(e.Args)-1:]
-		case !branches(e) && !takesLambda(e) && !function.Is(e.Name, function.TestsNull):
-			return e.Args
-		}
+		return passedArgs(callee(e))
 	}
 	return args
+}
+
+// passedArgs is valueArgs for a call. The lambda of any other function is a condition or a sort key.
+func passedArgs(e *syntax.Call) []syntax.Expr {
+	switch {
+	case e.Name == "if" && len(e.Args) == 3:
+		return e.Args[1:]
+	case e.Name == "nullif" && len(e.Args) == 2:
+		return e.Args[:1]
+	case takesLambda(e):
+		body := e.Args[0].(*syntax.Lambda).Body
+		if pair, ok := body.(*syntax.Tuple); ok && e.Name == "map_apply" {
+			return slices.Concat(e.Args[1:], pair.Items)
+		}
+		if e.Name == "array_map" || e.Name == "map_apply" {
+			return append([]syntax.Expr{body}, e.Args[1:]...)
+		}
+		return e.Args[1:]
+	case attempts(e) != nil:
+		return e.Args[len(e.Args)-1:]
+	case branches(e) || function.Is(e.Name, function.TestsNull):
+		return nil
+	}
+	return e.Args
 }
 
 var calculations = []syntax.Op{
@@ -86,46 +132,109 @@ var calculations = []syntax.Op{
 	syntax.BitAnd, syntax.BitOr, syntax.BitXor, syntax.ShiftLeft, syntax.ShiftRight,
 }
 
-// guarded is x, which node e of a new value has become, in a form that fails where e turns values into NULL.
-func (b *binder) guarded(e syntax.Expr, x function.Value, args []function.Value) function.Value {
-	if b.assigned[e] == "" || x.Type.Kind == value.Invalid || x.Literal != nil || x.Digits != nil {
+// guarded is x, which node e of a new value has become, in a form that fails where e loses a value.
+func (b *binder) guarded(e syntax.Expr, x function.Value, args []translated, sc *scope) function.Value {
+	if b.target(e, sc) == "" || x.Type.Kind == value.Invalid || x.Literal != nil {
 		return x
 	}
-	var operands []function.Value
+	operands := operandsOf(e, args)
+	if operands == nil {
+		return x
+	}
+	sql := cmp.Or(x.Digits, x.Node)
+	if failures := b.failuresForNull(e, operands); failures != nil {
+		sql = expr.SQL("COALESCE($1, CASE WHEN $2 THEN CASE $3 END END)", sql, given(operands), expr.Join(failures, " "))
+	}
+	if failures := b.failuresForResult(e, x, operands); failures != nil {
+		sql = expr.SQL("(CASE $1 ELSE $2 END)", expr.Join(failures, " "), sql)
+	}
+	return b.checked(x, sql)
+}
+
+// operandsOf are the translations of valueArgs, or nil if the node needs no check of its own.
+func operandsOf(e syntax.Expr, args []translated) (operands []function.Value) {
+	if call, ok := e.(*syntax.Call); ok && call.Over != nil || aggregating(e) || branches(e) || takesLambda(e) {
+		return nil
+	}
 	for _, arg := range valueArgs(e) {
-		i := slices.IndexFunc(args, func(a function.Value) bool { return a.Node.Equal(b.nodes[arg]) })
-		if i < 0 || args[i].Node.Has(expr.Volatile) || args[i].Null {
-			return x
+		i := slices.IndexFunc(args, func(a translated) bool { return a.e == arg })
+		if i < 0 || args[i].Null {
+			return nil
 		}
-		operands = append(operands, args[i])
+		operands = append(operands, args[i].Value)
 	}
-	if call, ok := e.(*syntax.Call); ok && call.Name == "to_bitmap" {
-		failure := b.failure(e, operands, "to_bitmap takes integers from 0 to 18446744073709551615. Correct the value, or use bitmap_hash64")
-		return b.checked(x, expr.SQL("(CASE WHEN $1 AND $2 THEN $3 ELSE $4 END)", given(operands), function.IsEmptySet(x), failure, x.Node))
+	return operands
+}
+
+// failuresForNull are the WHEN clauses that fail a node whose result is NULL, although all operands have a value.
+func (b *binder) failuresForNull(e syntax.Expr, operands []function.Value) (failures []*expr.Node) {
+	if b.assigned[e] == "" {
+		return nil
 	}
-	var failures []*expr.Node
-	if lost := b.conversionLoses(e, operands); lost != nil {
-		failures = append(failures, expr.SQL("WHEN $1 AND $2 THEN $3", given(operands), lost, b.failure(e, operands, useTryCast)))
+	var lost []*expr.Node
+	for _, r := range b.rules.Conversions.Readings {
+		lost = append(lost, expr.SQL("$1 AND $2 IS NULL", given([]function.Value{r.From}), r.To.Node))
 	}
-	if b.env.Strict && divides(e, operands) {
-		byZero := b.rules.Failure(expr.Quote("division by zero in " + b.assigned[e] + ": write NULLIF(divisor, 0) to store NULL"))
-		failures = append(failures, expr.SQL("WHEN $1 THEN $2", given(operands), byZero))
+	if b.onlyLossIsNull(e, operands) {
+		lost = []*expr.Node{expr.Raw("TRUE")}
 	}
-	if failures == nil {
-		return x
+	if divides(e, operands) {
+		byZero := expr.Raw("NULL")
+		if b.env.Strict {
+			byZero = b.rules.Failure(expr.Quote("division by zero in " + b.assigned[e] + ": write NULLIF(divisor, 0) to store NULL"))
+		}
+		if b.env.Strict || lost != nil {
+			failures = append(failures, expr.SQL("WHEN $1 = 0 THEN $2", b.rules.Number(operands[1]).Node, byZero))
+		}
 	}
-	result := x.Node
-	if changed := b.changes(e, operands[0], x); changed != nil {
-		result = expr.SQL("CASE WHEN $1 IS NULL THEN $2 END", changed, result)
+	if lost != nil {
+		failures = append(failures, expr.SQL("WHEN $1 THEN $2", expr.AnyOf(expr.Unique(lost)), b.failure(e, operands, useTryCast)))
 	}
-	return b.checked(x, expr.SQL("COALESCE($1, CASE $2 END)", result, expr.Join(failures, " ")))
+	return failures
+}
+
+// failuresForResult are the WHEN clauses that fail a node whose result x stands in for another value.
+func (b *binder) failuresForResult(e syntax.Expr, x function.Value, operands []function.Value) (failures []*expr.Node) {
+	fail := func(condition, failure *expr.Node) {
+		failures = append(failures, expr.SQL("WHEN $1 THEN $2", condition, failure))
+	}
+	if call, ok := e.(*syntax.Call); ok && call.Name == "to_bitmap" && b.assigned[e] != "" {
+		fail(expr.SQL("$1 AND $2", given(operands), function.IsEmptySet(x)),
+			b.failure(e, operands, "to_bitmap takes integers from 0 to 18446744073709551615. Correct the value, or use bitmap_hash64"))
+	}
+	if changed := b.changes(e, operands[0], x); changed != nil && b.assigned[e] != "" {
+		fail(expr.SQL("$1 IS NOT NULL", changed), b.failure(e, operands, useTryCast))
+	}
+	if !b.env.Strict {
+		return failures
+	}
+	for _, condition := range b.rules.Conversions.Substitutes {
+		fail(expr.SQL("$1 AND $2", condition, given(operands)), b.failure(e, operands, "it is malformed, or the result is out of range"))
+	}
+	if x.Class() == function.FloatClass && mayOverflow(e, operands) {
+		finite := make([]*expr.Node, len(operands))
+		for i, operand := range operands {
+			finite[i] = expr.SQL("isfinite($1)", b.rules.Double(operand))
+		}
+		fail(expr.SQL("NOT isfinite($1) AND $2", x.Node, expr.AllOf(finite)), b.rules.Failure(expr.Quote("DOUBLE value is out of range in "+cmp.Or(b.assigned[e], b.attempted[e]))))
+	}
+	return failures
 }
 
 const useTryCast = "correct the value, or use TRY_CAST to store NULL"
 
-// checked is x as other SQL computes it, which may fail.
+// checked is x as other SQL computes it, which may fail. For a text of bytes, that SQL gives its digits.
 func (b *binder) checked(x function.Value, sql *expr.Node) function.Value {
-	b.unchecked[sql.ID()] = x.Node
+	plain := cmp.Or(x.Digits, x.Node)
+	if sql == plain {
+		return x
+	}
+	b.unchecked[sql.ID()] = plain
+	if x.Digits != nil {
+		x.Digits = expr.New(expr.Node{Kind: expr.Part}, sql)
+		x.Node = x.Node.Replace(map[expr.ID]*expr.Node{plain.ID(): x.Digits})
+		return x
+	}
 	out := x.With(sql)
 	out.Type = x.Type // even that of a NULL
 	return out
@@ -138,9 +247,12 @@ func (b *binder) withoutChecks(n *expr.Node) *expr.Node {
 
 // given is true if all operands have a value. A blank text says NULL, as in a load.
 func given(operands []function.Value) *expr.Node {
-	var tests []*expr.Node
+	tests := []*expr.Node{expr.Raw("TRUE")}
 	for _, x := range operands {
 		switch {
+		case strings.TrimSpace(function.LiteralText(x)) != "":
+		case x.Digits != nil:
+			tests = append(tests, expr.SQL("$1 <> ''", x.Digits))
 		case x.Type.IsJSON():
 			tests = append(tests, hasValue(x))
 		case x.Class() == function.TextClass:
@@ -154,16 +266,17 @@ func given(operands []function.Value) *expr.Node {
 
 // failure fails the statement for the operands of a node. It does not show those that a view may hide.
 func (b *binder) failure(e syntax.Expr, operands []function.Value, advice string) *expr.Node {
+	target := cmp.Or(b.assigned[e], b.attempted[e])
 	if open := b.views.open; len(open) > 0 {
-		return b.rules.Failure(expr.Quote("cannot compute " + b.assigned[e] + " in view '" + open[0] + "': " + advice))
+		return b.rules.Failure(expr.Quote("cannot compute " + target + " in view '" + open[0] + "': " + advice))
 	}
 	var shown []*expr.Node
 	for i, x := range operands {
 		if x.Literal == nil || i == 0 {
-			shown = append(shown, function.AsText(x))
+			shown = append(shown, cmp.Or(x.Digits, function.AsText(x)))
 		}
 	}
-	return b.rules.FailureAbout("cannot compute "+b.assigned[e]+" from '", expr.SQL("concat_ws(', ', $1)", shown), "': "+advice)
+	return b.rules.FailureAbout("cannot compute "+target+" from '", expr.SQL("concat_ws(', ', $1)", shown), "': "+advice)
 }
 
 // divides reports whether a node has a divisor that may be 0.
@@ -178,42 +291,32 @@ func divides(e syntax.Expr, operands []function.Value) bool {
 	return ok && (op.Op == syntax.Div || op.Op == syntax.IntDiv || op.Op == syntax.Mod)
 }
 
-// conversionLoses is the condition under which a node's NULL comes of a conversion, although
-// all operands have a value. It is nil if the node converts nothing.
-func (b *binder) conversionLoses(e syntax.Expr, operands []function.Value) *expr.Node {
+// onlyLossIsNull reports whether a node can turn operands that have values into NULL, and never means that as an answer.
+func (b *binder) onlyLossIsNull(e syntax.Expr, operands []function.Value) bool {
+	hasText := slices.ContainsFunc(operands, func(x function.Value) bool { return x.Class() == function.TextClass })
 	switch e := e.(type) {
 	case *syntax.Cast:
-		if !e.Try && e.Type != operands[0].Type && (e.Type.Kind < value.Char || e.Type.Kind > value.String) {
-			return expr.Raw("TRUE")
-		}
+		return e.Type != operands[0].Type && (e.Type.Kind < value.Char || e.Type.Kind > value.String)
 	case *syntax.Call:
-		if function.Is(e.Name, function.ParsesNumber) {
-			return b.anyNotNumber(operands)
+		// A date has all of its parts and formats, so year(d) and date_trunc(d, 'day') keep the form that shortcuts know.
+		varies := slices.ContainsFunc(operands[1:], func(x function.Value) bool { return x.Literal == nil || !x.Literal.String })
+		if e.Unit == "" && operands[0].Class() == function.DateClass && !varies {
+			return false
 		}
-		ofSets := function.Is(e.Name, function.OfSets)
-		if len(operands) > 0 && (ofSets || mayBeUnreadable(operands[0])) && (e.Unit != "" || function.Is(e.Name, function.Parses)) {
-			return expr.Raw("TRUE")
-		}
-		if ofSets && len(operands) > 0 && operands[0].Type.IsSet() {
-			return b.anyNotNumber(slices.DeleteFunc(slices.Clone(operands), func(x function.Value) bool { return x.Type.IsSet() }))
-		}
-		if e.Unit != "" {
-			return b.anyNotNumber(operands)
-		}
-	case *syntax.Binary:
-		if !function.Compares(e.Op) || len(operands) == 2 && operands[0].Class() != operands[1].Class() {
-			return b.anyNotNumber(operands)
-		}
+		return (e.Unit != "" || function.Is(e.Name, function.Parses)) && (b.env.Strict || hasText)
 	case *syntax.Unary:
-		return b.anyNotNumber(operands)
+		return hasText
 	}
-	return nil
+	return hasText && slices.ContainsFunc(operands, func(x function.Value) bool { return x.Class() != function.TextClass })
 }
 
-// mayBeUnreadable reports whether a function that parses its argument can fail on x: on a text, or on a number such as
-// the milliseconds that from_unixtime takes for seconds.
-func mayBeUnreadable(x function.Value) bool {
-	return slices.Contains([]function.Class{function.TextClass, function.IntegerClass, function.DecimalClass, function.FloatClass}, x.Class())
+// mayOverflow reports whether a node whose result is a DOUBLE could make an infinity or a NaN of finite numbers.
+func mayOverflow(e syntax.Expr, operands []function.Value) bool {
+	if call, ok := e.(*syntax.Call); ok {
+		return function.Is(call.Name, function.ParsesNumber)
+	}
+	_, binary := e.(*syntax.Binary)
+	return binary && slices.ContainsFunc(operands, func(x function.Value) bool { return !x.Exact() })
 }
 
 // changes is a probe for what a conversion alters without giving NULL: members of a nested value, the
@@ -221,27 +324,15 @@ func mayBeUnreadable(x function.Value) bool {
 func (b *binder) changes(e syntax.Expr, from, to function.Value) *expr.Node {
 	var altered *expr.Node
 	switch _, isCast := e.(*syntax.Cast); {
-	case !isCast || !b.env.Strict:
+	case !isCast:
+		return nil
+	case !b.env.Strict:
 	case to.Class() == function.IntegerClass && from.Class() == function.TextClass && !from.Type.IsJSON():
 		altered = matching([]function.Value{from}, fractionPattern)
 	case to.Class() == function.FloatClass && (from.Class() == function.TextClass || from.Class() == function.FloatClass):
 		altered = when(expr.SQL("isinf($1) AND $2 NOT ILIKE '%inf%'", to.Node, function.AsText(from)), to.Node)
 	}
 	return firstOf(altered, lostMembers(from, to))
-}
-
-// anyNotNumber is true if a text among some values is not a number, and nil if there is no text.
-func (b *binder) anyNotNumber(vals []function.Value) *expr.Node {
-	var tests []*expr.Node
-	for _, x := range vals {
-		if x.Class() == function.TextClass {
-			tests = append(tests, expr.SQL("$1 IS NULL", b.rules.Number(x).Node))
-		}
-	}
-	if tests == nil {
-		return nil
-	}
-	return expr.AnyOf(tests)
 }
 
 // asNumbers replaces the texts among the arguments of an aggregate function of numbers, which would skip those that are none.
@@ -251,40 +342,6 @@ func (b *binder) asNumbers(e *syntax.Call, args []function.Value) {
 			args[i] = function.Typed(n.Type, "COALESCE($1, CASE WHEN $2 THEN $3 END)", n.Node, given(args[i:i+1]), b.failure(e, args[i:i+1], useTryCast))
 		}
 	}
-}
-
-// finite is the item x in a form that fails if its calculation makes an infinity of finite numbers.
-func (b *binder) finite(e syntax.Expr, x function.Value, sc *scope) function.Value {
-	if !b.env.Strict || b.assigned[e] == "" || x.Class() != function.FloatClass || !calculates(e) || x.Node.Has(expr.Volatile) || sc.Distinct {
-		return x
-	}
-	inputs := b.inputsOf(e)
-	if x.Literal != nil || sc.Grouped && slices.ContainsFunc(inputs, func(n *expr.Node) bool { return !n.Has(expr.Aggregates) && !n.IsConstant() }) {
-		return x // such an input may be only a part of a key of GROUP BY
-	}
-	failure := b.rules.Failure(expr.Quote("DOUBLE value is out of range in " + b.assigned[e]))
-	x.Node = expr.New(*x.Node, expr.SQL("(CASE WHEN isinf($1) AND concat($2) NOT ILIKE '%inf%' THEN $3 ELSE $1 END)", x.Node, inputs, failure))
-	return x
-}
-
-// calculates reports whether a node is an operator or a function of numbers.
-func calculates(e syntax.Expr) bool {
-	if call, ok := e.(*syntax.Call); ok {
-		return len(call.Args) > 0 && function.Is(call.Name, function.ParsesNumber)
-	}
-	op, ok := e.(*syntax.Binary)
-	return ok && slices.Contains(calculations, op.Op)
-}
-
-// inputsOf are the values from which a calculation starts.
-func (b *binder) inputsOf(e syntax.Expr) (inputs []*expr.Node) {
-	if !calculates(e) {
-		return []*expr.Node{b.nodes[e]}
-	}
-	for _, arg := range valueArgs(e) {
-		inputs = append(inputs, b.inputsOf(arg)...)
-	}
-	return inputs
 }
 
 // checkLiteral refuses a number in a new value that would be read as another one.

@@ -41,6 +41,8 @@ type binder struct {
 	// assigned has the target of each node whose NULL a write may store, and unchecked has each node that has got a check, by that check.
 	assigned  map[syntax.Expr]string
 	unchecked map[expr.ID]*expr.Node
+	// attempted is assigned for the nodes whose NULL is replaced by a fallback.
+	attempted map[syntax.Expr]string
 	// inCondition says that the value of the current subquery is not stored.
 	inCondition bool
 	quotients
@@ -71,6 +73,7 @@ func newBinder(env *Env, root syntax.Node) *binder {
 	b := &binder{
 		budget: budget, tree: tree, rules: &function.Translator{Budget: budget, MemberColumn: tree.Member},
 		nodes: map[syntax.Expr]*expr.Node{}, aliased: map[*syntax.Column]bool{}, assigned: map[syntax.Expr]string{}, unchecked: map[expr.ID]*expr.Node{},
+		attempted: map[syntax.Expr]string{},
 	}
 	if env.Shortcuts && env.MatchViews {
 		tree.RollupOf = b.cachedRollup

@@ -42,6 +42,8 @@ func (b *binder) call(e *syntax.Call, sc *scope) function.Value {
 		panic(refusal(doriserr.Analysis, "window function %s needs an OVER clause", e.Name))
 	case e.Unit != "":
 		return must(b.rules.CallWithUnit(e.Name, e.Unit, args))
+	case e.Name == "convert" && len(args) == 2:
+		return b.recoded(must(b.rules.Call(e.Name, args)), function.LiteralText(args[1]))
 	}
 	b.rules.Grouping = sc.grouping()
 	return must(b.rules.Call(e.Name, args))
@@ -108,13 +110,16 @@ func takesLambda(e syntax.Expr) bool {
 func (b *binder) lambdaCall(e *syntax.Call, l *syntax.Lambda, sc *scope) function.Value {
 	checkLambda(l)
 	args := b.exprs(e.Args[1:], sc)
-	if outer := b.operation; outer != nil {
-		// The probes of a load stand outside of the lambda, where its parameters mean nothing.
-		b.operation = &operation{inputs: outer.inputs}
-		defer func() { b.operation = outer }()
-	}
 	if pair, ok := l.Body.(*syntax.Tuple); ok && e.Name == "map_apply" {
 		l = &syntax.Lambda{Span: l.Span, Params: l.Params, Body: &syntax.Call{Span: pair.Span, Name: "struct", Args: pair.Items}}
+	}
+	if outer := b.operation; outer != nil {
+		defer func() { b.operation = outer }()
+		if e.Name == "array_map" {
+			outer.inLambda = b.lambdaProbe(l, args, sc)
+		}
+		// The other probes of a load stand outside of the lambda, where its parameters mean nothing.
+		b.operation = &operation{inputs: outer.inputs}
 	}
 	body := func(params []function.Value) function.Value { return b.bindLambda(l, args, params, sc) }
 	x := must(b.rules.CallWithLambda(e.Name, function.Lambda{Body: body, Branches: syntax.Contains(l, branches), UsesOuter: sc.UsesOuter}, args))

@@ -17,18 +17,18 @@ func (b *binder) expr(e syntax.Expr, sc *scope) function.Value {
 	}
 	b.enter()
 	defer b.leave()
+	if len(b.assigned) > 0 {
+		defer func(outer *function.Conversions) { b.rules.Conversions = outer }(b.rules.Conversions)
+		b.rules.Conversions = new(function.Conversions)
+	}
 	volatile, first := b.rules.Volatile, len(b.args)
 	out := b.traced(e, sc)
 	args := b.args[first:]
 	b.args = b.args[:first]
-	values := make([]function.Value, len(args))
-	for i, arg := range args {
-		values[i] = arg.Value
-	}
 	check(b.rules.Refusal)
-	check(checkSets(e, out, values))
+	check(checkSets(e, out, valuesOf(args)))
 	origin := out.Origin()
-	out = b.refined(e, b.completed(e, out, values, sc), args, sc)
+	out = b.refined(e, b.completed(e, out, args, sc), args, sc)
 	out.Zone = b.env.Now.Location()
 	b.budget.Bytes -= out.Node.Size() + len(out.Type.Of) // a nested type counts too, since each use parses it
 	if b.budget.Bytes < 0 {
@@ -43,18 +43,19 @@ func (b *binder) expr(e syntax.Expr, sc *scope) function.Value {
 	}
 	out = b.rules.Finished(out, origin)
 	b.args = append(b.args, translated{e, out})
-	if sc.Grouped || len(b.assigned) > 0 {
+	if sc.Grouped {
 		b.nodes[e] = out.Node
 	}
 	return out
 }
 
 // completed is what the rule of a node has made of its arguments, with its checks and its meaning.
-func (b *binder) completed(e syntax.Expr, x function.Value, args []function.Value, sc *scope) function.Value {
+func (b *binder) completed(e syntax.Expr, x function.Value, args []translated, sc *scope) function.Value {
+	values := valuesOf(args)
 	if len(args) > 0 {
-		x = bindRepeated(e, b.guarded(e, x, args), args, sc)
+		x = bindRepeated(e, b.guarded(e, x, args, sc), values, sc)
 	}
-	return x.Meaning(meaningOf(e, args))
+	return x.Meaning(meaningOf(e, values))
 }
 
 func (b *binder) exprs(list []syntax.Expr, sc *scope) []function.Value {
@@ -85,7 +86,7 @@ func (b *binder) node(e syntax.Expr, sc *scope) function.Value {
 		if b.anyValues[looseColumn{node: e}] {
 			return b.expr(&syntax.Call{Name: "any_value", Args: []syntax.Expr{new(*e)}}, sc)
 		}
-		return b.column(e, sc)
+		return b.withFinerColumn(e, b.column(e, sc), sc)
 	case *syntax.LambdaParam:
 		return b.lambdaParam(e)
 	case *syntax.Variable:
@@ -169,8 +170,18 @@ func (b *binder) scalar(e *syntax.Subquery, sc *scope) function.Value {
 	if len(q.Items) != 1 {
 		panic(bailout{operandColumns(1)})
 	}
+	plain := q.Items[0].Type
+	fine, refined := b.finerItems[itemOf{q, 0}]
+	if refined {
+		q.Restate(0, func(function.Value) function.Value { return fine })
+	}
 	x := function.Value{Node: sc.AddSubquery(expr.SQL("($1)", b.tree.Refer(q))), Type: q.Items[0].Type, Declared: q.Items[0].Declared}
-	return x.Meaning(expr.Node{Kind: expr.Subquery, Ref: q}).WithOrigin(b.scalarOrigin(e, q, sc))
+	x = x.Meaning(expr.Node{Kind: expr.Subquery, Ref: q})
+	if refined {
+		b.finer[e] = x
+		return function.Typed(plain, "CAST($1 AS $2)", x.Node, plain).Meaning(expr.Node{Kind: expr.Cast, Args: []*expr.Node{x.Node}})
+	}
+	return x.WithOrigin(b.scalarOrigin(e, q, sc))
 }
 
 func (b *binder) caseExpr(e *syntax.Case, sc *scope) function.Value {
@@ -246,11 +257,10 @@ func (b *binder) cast(e *syntax.Cast, sc *scope) function.Value {
 	if e.Type.IsSet() {
 		return must(b.rules.CastToSet(x, e.Type))
 	}
-	check(function.CheckCharset(e.Charset))
 	if function.ClassOf(e.Type).Numeric() {
 		x = function.Numbered(x)
 	}
-	out := must(b.rules.Cast(x, e.Type))
+	out := b.recoded(must(b.rules.Cast(x, e.Type)), e.Charset)
 	if !e.Try && !x.Null && !out.Node.Equal(x.Node) && b.strictCasts() {
 		if members := lostMembers(x, out); members != nil {
 			out.Node = expr.SQL("CASE WHEN $1 IS NULL THEN $2 END", members, out.Node)

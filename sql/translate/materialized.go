@@ -24,7 +24,7 @@ func (c onlyTable) Table(_, _ string) (*meta.Table, bool) { return c.table, true
 // ofMaterialized is the Env of a materialized view's text, which means the same in every session.
 func (env *Env) ofMaterialized(db string, v *meta.Table) *Env {
 	zone := must(value.ParseZone(v.View.Materialized.Zone))
-	return &Env{Catalog: onlyTable{v.Base}, DB: db, Now: time.Time{}.In(zone), Hides: env.Hides, Changed: env.Changed, FeatureLevel: env.FeatureLevel, Ended: env.Ended}
+	return &Env{Catalog: onlyTable{v.Base}, DB: db, Now: time.Time{}.In(zone), Hides: env.Hides, Changed: env.Changed, FeatureLevel: env.FeatureLevel, Ended: env.Ended, ofStoredView: v.View.Query != ""}
 }
 
 // viewQuery translates the query of a view that is read by its name.

@@ -36,6 +36,8 @@ type operation struct {
 	function.Conversions
 	// inputs are the names at or below it.
 	inputs map[string]bool
+	// inLambda is the probe of its lambda's body, or nil.
+	inLambda *expr.Node
 }
 
 // traced translates a node, and adds it to the arguments of the current operation.
@@ -45,8 +47,11 @@ func (b *binder) traced(e syntax.Expr, sc *scope) (x function.Value) {
 		return b.node(e, sc)
 	}
 	op := &operation{e: e, inputs: map[string]bool{}}
-	if c, ok := e.(*syntax.Column); ok {
-		op.inputs[strings.ToLower(c.Name)] = true
+	switch e := e.(type) {
+	case *syntax.Column:
+		op.inputs[strings.ToLower(e.Name)] = true
+	case *syntax.LambdaParam:
+		op.inputs[e.Name] = true
 	}
 	conversions := b.rules.Conversions
 	b.operation, b.rules.Conversions = op, &op.Conversions
@@ -60,6 +65,12 @@ func (b *binder) traced(e syntax.Expr, sc *scope) (x function.Value) {
 }
 
 func (op *operation) constant() bool { return len(op.inputs) == 0 }
+
+// literal reports whether it is a constant that converts nothing.
+func (op *operation) literal() bool { return op.constant() && len(op.args) == 0 }
+
+// shown is the text by which an error names its value.
+func (op *operation) shown() *expr.Node { return function.AsText(function.Unquoted(op.x)) }
 
 // name is that of the function that it calls, if any.
 func (op *operation) name() string {
@@ -105,7 +116,7 @@ func (op *operation) conversion() (is, fallible bool) {
 }
 
 // mayFail are other functions that can fail a query, as for a result that is too long. In a load they give NULL.
-var mayFail = []string{"repeat", "space", "lpad", "rpad", "uncompress", "array_range", "array_zip"}
+var mayFail = []string{"repeat", "space", "lpad", "rpad", "array_range", "array_zip"}
 
 // alike reports whether values compare without being converted.
 func alike(ops []*operation) bool {
@@ -139,8 +150,26 @@ func (b *binder) probes(root *operation) Probes {
 		ShortYear:  write(&prober{binder: b, doubt: func(op *operation) *expr.Node { return matching(op.Dates, shortYearPattern) }}),
 		Fraction:   write(&prober{binder: b, doubt: func(op *operation) *expr.Node { return matching(op.Integers, fractionPattern) }}),
 	}
-	out.Hidden = lost.hidden
+	// Otherwise, only a row with inputs is probed, and only a nested result is searched for NULLs.
+	out.Hidden = lost.hidden || root.constant() || root.args[0].inLambda != nil && root.x.Class() != function.NestedClass
 	return out
+}
+
+// lambdaProbe finds a value that the lambda of array_map cannot read, in any element.
+func (b *binder) lambdaProbe(l *syntax.Lambda, args []function.Value, sc *scope) *expr.Node {
+	defer func(n int) { b.args = b.args[:n] }(len(b.args))
+	var probe *expr.Node
+	body := func(params []function.Value) function.Value {
+		b.operation = &operation{inputs: map[string]bool{}}
+		b.bindLambda(l, args, params, sc)
+		probe = (&prober{binder: b}).of(b.operation.args[0])
+		return function.Typed(function.StringType, "CAST($1 AS VARCHAR)", orNone(probe))
+	}
+	found := must(b.rules.CallWithLambda("array_map", function.Lambda{Body: body, Branches: true, UsesOuter: sc.UsesOuter}, args))
+	if probe == nil {
+		return nil
+	}
+	return must(b.rules.Call("array_min", []function.Value{found})).Node
 }
 
 func matching(texts []function.Value, pattern string) *expr.Node {
@@ -172,7 +201,7 @@ func givesNull(x function.Value) *expr.Node { return expr.SQL("TRY($1) IS NULL",
 
 // of is the probe of an operation and of all that it evaluates.
 func (p *prober) of(op *operation) (probe *expr.Node) {
-	if op.constant() || p.budget.Bytes < 0 {
+	if op.literal() || op.constant() && p.doubt != nil || p.budget.Bytes < 0 {
 		return nil
 	}
 	defer func() { p.budget.Bytes -= probe.Size() }()
@@ -182,7 +211,7 @@ func (p *prober) of(op *operation) (probe *expr.Node) {
 	if is, _ := op.conversion(); is {
 		return p.chain(op)
 	}
-	return firstOf(p.below(op), p.extracted(op), p.dropped(op))
+	return firstOf(p.below(op), p.unread(op), op.inLambda, p.dropped(op))
 }
 
 // below is the probe of an operation's arguments.
@@ -262,30 +291,44 @@ func (p *prober) equal(a, b *operation) *operation {
 // chain is the probe of conversions that feed each other: they have lost what went into them
 // if all of that has a value and the result has none. Blanks and the word null are no values.
 func (p *prober) chain(last *operation) *expr.Node {
-	var found, given, texts []*expr.Node
+	var found, given, texts, constants []*expr.Node
 	fallible := false
 	var visit func(op *operation)
 	visit = func(op *operation) {
 		switch is, may := op.conversion(); {
-		case op.x.Null:
+		case op.x.Null && (op.literal() || !is):
 			given = append(given, expr.Raw("FALSE"))
-		case op.constant():
+		case op.literal():
+			constants = append(constants, op.shown())
 		case is:
-			fallible = fallible || may
+			fallible = fallible || may || len(op.Readings) > 0
 			for _, a := range op.args {
+				if is, _ := a.conversion(); is && a.x.Class() == function.FloatClass && op.x.Class() == function.TextClass {
+					found = append(found, p.hide(p.of(a))) // a text does not show an overflow
+				}
 				visit(a)
 			}
 			found = append(found, lostMembers(op.args[0].x, op.x))
+			for _, condition := range op.Substitutes {
+				found = append(found, p.hide(when(condition, op.args[0].shown())))
+			}
 		default:
-			found, texts = append(found, p.of(op)), append(texts, function.AsText(function.Unquoted(op.x)))
+			found, texts = append(found, p.of(op)), append(texts, op.shown())
 			given = append(given, hasValue(op.x))
 		}
 	}
 	visit(last)
-	if fallible {
-		found = append(found, when(expr.Join(append([]*expr.Node{givesNull(last.x)}, expr.Unique(given)...), " AND "), expr.Join(expr.Unique(texts), ` || ''', ''' || `)))
+	if !fallible {
+		return firstOf(found...)
 	}
-	return firstOf(found...)
+	if texts == nil {
+		texts = constants
+	}
+	shown, lost := expr.Join(expr.Unique(texts), ` || ''', ''' || `), givesNull(last.x)
+	if last.x.Class() == function.FloatClass {
+		lost = expr.SQL("COALESCE(NOT isfinite(TRY($1)) AND NOT regexp_matches($2, '(?i)inf|nan'), TRUE)", last.x.Node, shown)
+	}
+	return firstOf(append(found, when(expr.Join(append([]*expr.Node{lost}, expr.Unique(given)...), " AND "), shown))...)
 }
 
 func hasValue(x function.Value) *expr.Node {
@@ -324,23 +367,17 @@ func withTexts(typ value.Type) value.Type {
 	return typ
 }
 
-// extracted is the probe of a function that takes a value out of JSON. A text must be JSON,
-// and what the path finds must be of the function's type.
-func (p *prober) extracted(op *operation) *expr.Node {
-	name := op.name()
-	if !function.Is(name, function.ExtractsJSON) || op.args[0].x.Class() != function.TextClass {
+// unread is the probe of a function whose NULL may be an answer, as for a path that a document lacks. It finds the
+// text that the function could not read as a number or as JSON.
+func (p *prober) unread(op *operation) *expr.Node {
+	if _, call := op.e.(*syntax.Call); !call || branches(op.e) {
 		return nil
 	}
-	var malformed, mistyped *expr.Node
-	x := op.args[0].x
-	if !x.Type.IsJSON() {
-		malformed = when(expr.SQL("$1 AND $2", hasValue(x), givesNull(function.AsJSON(x))), x.Node)
+	var found []*expr.Node
+	for _, r := range op.Readings {
+		found = append(found, when(expr.SQL("$1 AND $2", hasValue(r.From), givesNull(r.To)), function.Unquoted(r.From).Node))
 	}
-	if op.x.Class() != function.TextClass && name != "json_extract_isnull" {
-		found, _ := p.rules.Call("get_json_string", []function.Value{x, op.args[1].x}) // the function has taken this path
-		mistyped = when(hasValue(found), found.Node)
-	}
-	return when(givesNull(op.x), firstOf(malformed, mistyped))
+	return when(givesNull(op.x), firstOf(found...))
 }
 
 // retried reports whether some operations are attempts at the same inputs, such as two formats of

@@ -116,11 +116,7 @@ func (b *binder) item(se *syntax.Item, sc *scope) logical.Item {
 	} else if b.strict() {
 		b.assign(se.Expr, anyColumn)
 	}
-	e := b.finite(se.Expr, b.expr(se.Expr, sc), sc)
-	// An item without an aggregate may be a key of GROUP BY.
-	if (se.Number || slices.Contains(b.numberItems, se)) && (!sc.Grouped || e.Node.Has(expr.Aggregates)) {
-		e = b.finest(se.Expr, e)
-	}
+	e := b.expr(se.Expr, sc)
 	if se.Instant {
 		e = b.rules.Stored(e)
 	}
@@ -141,15 +137,17 @@ func (b *binder) item(se *syntax.Item, sc *scope) logical.Item {
 func (b *binder) selectList(s *syntax.Select, sc *scope, q *logical.Query) {
 	sc.aliases, sc.stmt = map[string]function.Value{}, s
 	for _, se := range s.Items {
+		first := len(q.Items)
 		if star, ok := se.Expr.(*syntax.Star); ok {
-			first := len(q.Items)
 			b.star(star, sc, q)
 			b.pins.noteStar(star, q.Items[first:], sc)
 			b.anyValuesOf(star, q, first)
-			continue
+		} else {
+			q.Items = append(q.Items, b.item(se, sc))
 		}
-		it := b.item(se, sc)
-		q.Items = append(q.Items, it)
+		for i := first; i < len(q.Items); i++ {
+			b.refineItem(se, i, sc)
+		}
 	}
 	for i := len(q.Items) - 1; i >= 0; i-- {
 		if it := q.Items[i]; it.Named {

@@ -93,9 +93,10 @@ func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (_ *Scala
 // scalarAs translates an expression whose value is to become a value of a type.
 func (b *binder) scalarAs(e syntax.Expr, sc *scope, want value.Type) (*expr.Node, value.Type) {
 	x := b.expr(e, sc)
-	if function.ClassOf(want).Numeric() {
-		x = b.finest(e, x)
+	if fine, ok := b.finer[e]; ok && function.ClassOf(want).Numeric() {
+		x = fine
 	}
+	x = roundedFor(x, want.Kind)
 	if want.IsInstant() {
 		x = b.rules.Stored(x)
 	}

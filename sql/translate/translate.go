@@ -67,8 +67,10 @@ type Env struct {
 	Changes bool
 	// Instants says which columns of the result go to columns of instants, and so must not pass through a local time.
 	Instants []bool
-	// Numbers says which go to columns of numbers, and so get all digits of a quotient.
-	Numbers []bool
+	// Targets are the kinds of the columns to which they go, on which the digits of a quotient depend.
+	Targets []value.Kind
+	// ofStoredView says that the text is that of a view in the catalog.
+	ofStoredView bool
 	// Strict says that the result is stored, and that a conversion or a division must fail where it would give NULL.
 	Strict bool
 	// ShowHidden makes * include hidden columns.
@@ -185,9 +187,11 @@ func Query(stmt syntax.Query, env *Env) (*Translated, error) {
 	}
 	b := newBinder(env, stmt)
 	var madeInstants []bool
+	var rounds bool
 	bind := func() (q *logical.Query) {
-		b.markNumbers(stmt)
-		q, madeInstants = b.keepInstants(b.query(stmt, nil))
+		b.markStored(stmt)
+		q, rounds = b.roundQuotients(b.query(stmt, nil))
+		q, madeInstants = b.keepInstants(q)
 		return q
 	}
 	q, err := attempt(bind)
@@ -220,7 +224,7 @@ func Query(stmt syntax.Query, env *Env) (*Translated, error) {
 	}
 	out.SQL, out.Sleep, out.Warnings = out.whole.SQL, b.rules.Sleep, b.rules.Warnings
 	out.Hidden, out.QuotesHidden = b.views.hidden > 0, b.tree.QuotesHidden
-	if out.NoTable {
+	if out.NoTable && !rounds {
 		b.constant(stmt, out)
 	}
 	return out, nil

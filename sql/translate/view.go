@@ -112,6 +112,7 @@ func (b *binder) expand(db string, v *meta.Table) (q *logical.Query, cols []*log
 func (env *Env) ofView(db string) *Env {
 	in := *env
 	in.DB, in.AnyGrouped, in.ShowHidden, in.TopLevel, in.Files = db, false, false, false, nil
+	in.ofStoredView = true
 	if in.ViewCatalog != nil {
 		in.Catalog = in.ViewCatalog
 	}

@@ -46,7 +46,14 @@ func sqlKey(s string) (key, rest string, ok bool) {
 	if !strings.HasPrefix(s, `"`) {
 		return bareKey(s, "*\" \t\n\f\r")
 	}
-	end, _ := String([]byte(s), 0)
+	end := 1
+	for ; end < len(s) && s[end] != '"'; end++ {
+		if s[end] == '\\' {
+			end++
+		}
+	}
+	// Only the key is copied, since a path may have many.
+	end, _ = String([]byte(s[:min(end+1, len(s))]), 0)
 	if end < 0 {
 		return "", "", false
 	}
@@ -62,7 +69,10 @@ func loadKey(s string) (key, rest string, ok bool) {
 }
 
 func bareKey(s, refused string) (key, rest string, ok bool) {
-	end := strings.IndexAny(s+".", ".[")
+	end := strings.IndexAny(s, ".[")
+	if end < 0 {
+		end = len(s)
+	}
 	return s[:end], s[end:], end > 0 && !strings.ContainsAny(s[:end], refused)
 }
 
