@@ -219,7 +219,7 @@ func startBinary(ctx context.Context, binary string, frontends, backends int, se
 func progressLine(w io.Writer) func(line string, done bool) {
 	if onTerminal(w) {
 		// Wrapping is off meanwhile: a wrapped line could not be erased.
-		return func(line string, _ bool) { fmt.Fprint(w, "\r\x1b[K\x1b[?7l", line, "\x1b[?7h") }
+		return func(line string, _ bool) { fmt.Fprint(unguarded(w), "\r\x1b[K\x1b[?7l", line, "\x1b[?7h") }
 	}
 	return func(line string, done bool) {
 		if done {

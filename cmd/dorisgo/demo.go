@@ -28,7 +28,7 @@ When it ends, its nodes end too and their data is removed.`,
 				return usageError{fmt.Errorf("--port-offset must be from 0 to %d", demo.MaxPortOffset)}
 			}
 			o.Command = typedCommand()
-			o.In, o.Out = cmd.InOrStdin(), cmd.OutOrStdout()
+			o.In, o.Out = cmd.InOrStdin(), unguarded(cmd.OutOrStdout())
 			if onTerminal(os.Stdin) && onTerminal(o.Out) && os.Getenv("TERM") != "dumb" {
 				o.Width = terminalWidth
 			}

@@ -33,7 +33,7 @@ type loadProgress struct {
 // show starts the bar. The total is in bytes, -1 if it is not known.
 func (p *loadProgress) show(total int64) {
 	p.bar = progressbar.NewOptions64(total,
-		progressbar.OptionSetWriter(p.w), progressbar.OptionShowBytes(true), progressbar.OptionSetPredictTime(true),
+		progressbar.OptionSetWriter(unguarded(p.w)), progressbar.OptionShowBytes(true), progressbar.OptionSetPredictTime(true),
 		progressbar.OptionShowElapsedTimeOnFinish(), progressbar.OptionSetWidth(24), progressbar.OptionThrottle(50*time.Millisecond),
 		progressbar.OptionClearOnFinish(), progressbar.OptionSetDescription("loading"),
 	)

@@ -27,10 +27,14 @@ import (
 )
 
 func main() {
+	hideSecretArgs()
 	demo.RunChild()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	err := execute(ctx, root(), os.Args[1:])
+	c := root()
+	c.SetOut(guard(os.Stdout))
+	c.SetErr(guard(os.Stderr))
+	err := execute(ctx, c, os.Args[1:])
 	if err == nil {
 		return
 	}
@@ -38,7 +42,7 @@ func main() {
 	if onTerminal(os.Stderr) {
 		text = shell.Plain(err)
 	}
-	fmt.Fprintln(os.Stderr, "error:", text)
+	fmt.Fprintln(c.ErrOrStderr(), "error:", text)
 	stop()
 	os.Exit(exitCode(err)) //nolint:gocritic // stop was called
 }

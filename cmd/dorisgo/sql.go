@@ -11,10 +11,10 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"dorisgo/cmd/dorisgo/output"
 	"dorisgo/cmd/dorisgo/shell"
+	"dorisgo/internal/spreadsheet"
 )
 
 type sqlFlags struct {
@@ -22,6 +22,7 @@ type sqlFlags struct {
 	format           *output.Format
 	statements, file string
 	force, warnings  bool
+	escapeFormulas   bool
 }
 
 func sqlCommand() *cobra.Command {
@@ -54,6 +55,7 @@ continues, and exit code 4 says that some statements failed.`,
 	c.Flags().StringVarP(&f.file, "file", "f", "", "run the statements of a file")
 	c.Flags().BoolVar(&f.warnings, "show-warnings", false, "print the warnings of each statement of a script, such as what a dump loses")
 	c.Flags().BoolVar(&f.force, "force", false, "continue after a statement that failed")
+	c.Flags().BoolVar(&f.escapeFormulas, "escape-formulas", true, "with -o csv, put ' before a string that a spreadsheet would run")
 	c.MarkFlagsMutuallyExclusive("execute", "file")
 	return c
 }
@@ -66,6 +68,9 @@ func runSQL(cmd *cobra.Command, f *sqlFlags) error {
 	session := shell.NewSession(frontends, f.db)
 	defer session.Close()
 	s := &shell.Shell{Session: session, Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr(), Format: f.format.String(), ShowWarnings: f.warnings, Interruptible: context.WithCancel}
+	if f.escapeFormulas {
+		s.Formulas = spreadsheet.Calls
+	}
 	var in io.Reader
 	name := ""
 	switch {
@@ -88,11 +93,6 @@ func runSQL(cmd *cobra.Command, f *sqlFlags) error {
 		return partialError{err}
 	}
 	return withCure(err)
-}
-
-func onTerminal(f any) bool {
-	file, ok := f.(*os.File)
-	return ok && term.IsTerminal(int(file.Fd()))
 }
 
 // interactive has Ctrl-C end a statement, and SIGTERM the shell.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/spreadsheet"
 	"dorisgo/load/csv"
 	"dorisgo/value"
 )
@@ -40,8 +41,8 @@ func (e *export) writeCSV(ctx context.Context) error {
 		default:
 			out = value.AppendText(dst, c.Type(), c.Raw(e.at))
 		}
-		if w.escapeFormulas && c.Type().IsVar() { // a negative number stays a number
-			out = escapeFormula(out, len(dst))
+		if c.Type().IsVar() { // a negative number stays a number
+			out = w.escapeFormulas.Escape(out, len(dst))
 		}
 		return out, false
 	}
@@ -75,7 +76,7 @@ type csvWriter struct {
 	enclose              byte
 	// special are the bytes for which a field is enclosed.
 	special        string
-	escapeFormulas bool
+	escapeFormulas spreadsheet.Escaping
 	buf            []byte
 }
 
@@ -92,11 +93,7 @@ func (w *csvWriter) header(lines int, types []value.Type) error {
 	}
 	// Readers skip a header by lines, whatever is enclosed.
 	err := w.row(func(dst []byte, i int) ([]byte, bool) {
-		out := append(dst, w.names[i]...)
-		if w.escapeFormulas {
-			out = escapeFormula(out, len(dst))
-		}
-		return out, false
+		return w.escapeFormulas.Escape(append(dst, w.names[i]...), len(dst)), false
 	})
 	if err != nil || !endsAtFirst(w.buf, w.delimiter) {
 		return doriserr.New(doriserr.Analysis, "a column name contains the column separator or line delimiter: give the column an alias")

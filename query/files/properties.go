@@ -12,6 +12,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/filestore"
+	"dorisgo/internal/spreadsheet"
 	"dorisgo/load"
 	"dorisgo/load/csv"
 	"dorisgo/load/json"
@@ -47,7 +48,8 @@ type Target struct {
 	Location
 	format, compression string
 	csv                 csv.Options
-	bom, escapeFormulas bool
+	bom                 bool
+	escapeFormulas      spreadsheet.Escaping
 	maxBytes            int64
 	suffix, success     string
 }
@@ -108,8 +110,14 @@ func ParseTarget(uri, format string, given map[string]string) (*Target, error) {
 	switch {
 	case isCSV(format):
 		t.csv, t.bom, t.suffix = p.csv(), p.flag("with_bom"), cmp.Or(t.suffix, "csv")
+		if p.left["escape_formulas"] == "" && headerLines[format] > 0 { // people open these, while programs load the others
+			t.escapeFormulas = spreadsheet.Calls
+		}
+		if p.flag("escape_formulas") {
+			t.escapeFormulas = spreadsheet.All
+		}
 		// The apostrophe must stay the first character of its field.
-		if t.escapeFormulas = p.flag("escape_formulas"); t.escapeFormulas && (t.csv.Enclose != 0 && t.csv.Enclose != '"' || strings.Contains(t.csv.Separator+t.csv.Delimiter, "'")) {
+		if t.escapeFormulas == spreadsheet.All && (t.csv.Enclose != 0 && t.csv.Enclose != '"' || strings.Contains(t.csv.Separator+t.csv.Delimiter, "'")) {
 			p.fail(`escape_formulas needs separators without an apostrophe, and no other enclose than "`)
 		}
 	case format == "parquet":

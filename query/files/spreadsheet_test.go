@@ -20,8 +20,9 @@ func TestEscapeFormulas(t *testing.T) {
 		b.EndRow()
 	}
 	for property, want := range map[string]string{
-		"escape_formulas=true": "n,'=t;-1,'=1+1;-1,'+1;-1,'-1;-1,'@a;-1,' \t=1;" + `-1,"'""=1""";-1,'＝1;-1,"'=a,b";-1,a=1;-1,;`,
-		"":                     "n,=t;-1,=1+1;-1,+1;-1,-1;-1,@a;-1, \t=1;" + `-1,"""=1""";-1,＝1;-1,"=a,b";-1,a=1;-1,;`,
+		"escape_formulas=true":  "n,'=t;-1,'=1+1;-1,'+1;-1,'-1;-1,'@a;-1,' \t=1;" + `-1,"'""=1""";-1,'＝1;-1,"'=a,b";-1,a=1;-1,;`,
+		"":                      "n,'=t;-1,'=1+1;-1,+1;-1,-1;-1,@a;-1,' \t=1;" + `-1,"'""=1""";-1,'＝1;-1,"'=a,b";-1,a=1;-1,;`,
+		"escape_formulas=false": "n,=t;-1,=1+1;-1,+1;-1,-1;-1,@a;-1, \t=1;" + `-1,"""=1""";-1,＝1;-1,"=a,b";-1,a=1;-1,;`,
 	} {
 		s := newService(t)
 		out := &bepb.Outfile{Uri: "file://" + s.Directory + "/", Format: "csv_with_names", Columns: []string{"n", "=t"}, Properties: props(`column_separator=, line_delimiter=; enclose=" ` + property)}

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/mattn/go-runewidth"
+
+	"dorisgo/internal/spreadsheet"
 )
 
 // Rows are what a statement returned.
@@ -20,6 +22,8 @@ type Rows struct {
 	Numeric []bool
 	// All gives each row once; a nil cell is NULL. The row is valid until the next one.
 	All iter.Seq[[]*string]
+	// Formulas says which strings CSV escapes.
+	Formulas spreadsheet.Escaping
 }
 
 // Formats print rows by the name of their format. What they return is an error of w.
@@ -180,15 +184,19 @@ func printObjects(w io.Writer, r *Rows, begin, colon, comma, end string) error {
 // printCSV prints a header line and the rows; NULL is an empty field.
 func printCSV(w io.Writer, r *Rows) error {
 	c := csv.NewWriter(w)
-	if err := c.Write(r.Columns); err != nil {
+	escape := func(text string) string { return string(r.Formulas.Escape([]byte(text), 0)) }
+	cells := make([]string, len(r.Columns))
+	for i, name := range r.Columns {
+		cells[i] = escape(name)
+	}
+	if err := c.Write(cells); err != nil {
 		return err
 	}
-	cells := make([]string, len(r.Columns))
 	for row := range r.All {
 		for i, v := range row {
 			cells[i] = ""
 			if v != nil {
-				cells[i] = *v
+				cells[i] = escape(*v)
 			}
 		}
 		if err := c.Write(cells); err != nil {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"strings"
 
+	"dorisgo/internal/spreadsheet"
 	"dorisgo/sql/token"
 )
 
@@ -30,6 +31,8 @@ type Shell struct {
 	Out, Err io.Writer
 	// Format is one of Formats.
 	Format string
+	// Formulas is Rows.Formulas.
+	Formulas spreadsheet.Escaping
 	// ShowWarnings prints those of a script's statements too.
 	ShowWarnings bool
 	// Interruptible derives the context of one statement, which ends when the user
@@ -218,7 +221,10 @@ func (s *Shell) run(ctx context.Context, st Statement) (Done, error) {
 		s.names = nil // it may make or drop some
 	}
 	out := bufio.NewWriter(s.Out)
-	d, err := s.Session.Run(ctx, st.Text, func(r *Rows) error { return show(out, r) })
+	d, err := s.Session.Run(ctx, st.Text, func(r *Rows) error {
+		r.Formulas = s.Formulas
+		return show(out, r)
+	})
 	err = errors.Join(err, out.Flush())
 	if err != nil && ctx.Err() != nil {
 		return d, errors.New("the statement was cancelled")
