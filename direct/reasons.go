@@ -2,6 +2,7 @@ package direct
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -35,6 +36,11 @@ var (
 		http.StatusBadRequest: ReasonBadRequest, http.StatusUnsupportedMediaType: ReasonBadRequest, http.StatusServiceUnavailable: ReasonUnavailable,
 	}
 )
+
+// MayQuoteRows reports whether the text of a refusal may have values that the sender has sent.
+func MayQuoteRows(reason string) bool {
+	return !slices.Contains([]string{ReasonLogin, ReasonPrivilege, ReasonNotCreated, ReasonQuota, ReasonUnavailable, ReasonTooLarge, reasonWrongPath}, reason)
+}
 
 func reasonOf(err error) string {
 	switch doriserr.KindOf(err) {

@@ -29,6 +29,8 @@ var refused = Metrics.Counter("dorisgo_direct_write_refusals_total", "requests",
 const (
 	// maxStreaks bounds the memory, and the notices in a heartbeat.
 	maxStreaks = 100
+	// maxUserStreaks keeps one user, or all who cannot log in, from crowding out the others.
+	maxUserStreaks = 25
 	// noticeAfter is how many refusals in a row make a notice.
 	noticeAfter = 3
 	// A notice lapses once its sender has been quiet for twice its last pause, but no sooner than refusedLife.
@@ -53,6 +55,8 @@ type streakKey struct{ db, table string }
 // senders' successes do not count, or else one host with an old password would hide among the rest.
 type streak struct {
 	requests int64
+	// begunBy is the user whose share it counts toward, empty for a sender who has not logged in.
+	begunBy string
 	// refusal, user, host and last describe the last request.
 	refusal    *bepb.DirectRefusal
 	user, host string
@@ -66,8 +70,8 @@ func NewRefusals(logger *slog.Logger) *Refusals {
 	return &Refusals{Counter: refused.CounterVec(), logger: logger, streaks: map[streakKey]*streak{}}
 }
 
-// note records the outcome of a write to db.
-func (r *Refusals) note(db string, h *bepb.DirectHead, reply *bepb.DirectReply) {
+// note records the outcome of a write to db. user is empty if the sender has not logged in.
+func (r *Refusals) note(db, user string, h *bepb.DirectHead, reply *bepb.DirectReply) {
 	refusals := reply.Refusals
 	if reason := statusReasons[int(reply.Status)]; refusals == nil && reason != "" { // from a backend of an older release
 		refusals = []*bepb.DirectRefusal{newRefusal("", reason, string(reply.Body))}
@@ -90,11 +94,15 @@ func (r *Refusals) note(db string, h *bepb.DirectHead, reply *bepb.DirectReply) 
 		end("")
 	}
 	for _, refusal := range refusals {
-		if s := r.extend(streakKey{db, refusal.Table}); s != nil {
+		if s := r.extend(streakKey{db, refusal.Table}, user); s != nil {
 			s.refusal, s.user, s.host = refusal, h.User, host
 			if time.Since(s.logged) >= time.Hour {
 				s.logged = s.last
-				r.logger.Warn("a direct write was refused", "db", db, "table", refusal.Table, "client", host, "reason", refusal.Reason, "err", refusal.Text)
+				text := refusal.Text
+				if MayQuoteRows(refusal.Reason) {
+					text = "see dorisgo cluster status, or SHOW STREAM LOAD"
+				}
+				r.logger.Warn("a direct write was refused", "db", db, "table", refusal.Table, "client", host, "reason", refusal.Reason, "err", text)
 			}
 		}
 	}
@@ -102,21 +110,31 @@ func (r *Refusals) note(db string, h *bepb.DirectHead, reply *bepb.DirectReply) 
 
 // extend adds a request to a streak, and returns the streak. It returns nil if there is no room for a new one: to evict
 // the oldest would keep every streak short.
-func (r *Refusals) extend(key streakKey) *streak {
+func (r *Refusals) extend(key streakKey, user string) *streak {
 	now, s := time.Now(), r.streaks[key]
-	if s == nil && len(r.streaks) == maxStreaks {
+	if s == nil && !r.hasRoom(user) {
 		maps.DeleteFunc(r.streaks, func(_ streakKey, s *streak) bool { return now.After(s.lapses) })
-		if len(r.streaks) == maxStreaks {
+		if !r.hasRoom(user) {
 			return nil
 		}
 	}
 	if s == nil || now.Sub(s.last) > maxPause {
-		s = &streak{last: now}
+		s = &streak{begunBy: user, last: now}
 		r.streaks[key] = s
 	}
 	s.requests++
 	s.last, s.lapses = now, now.Add(max(refusedLife, 2*now.Sub(s.last)))
 	return s
+}
+
+func (r *Refusals) hasRoom(user string) bool {
+	own := 0
+	for _, s := range r.streaks {
+		if s.begunBy == user {
+			own++
+		}
+	}
+	return own < maxUserStreaks && len(r.streaks) < maxStreaks
 }
 
 // Notices returns what the cluster's status should say.

@@ -52,7 +52,7 @@ func TestNoticesComeAndGo(t *testing.T) {
 				if words[2] != "ok" {
 					reply = &bepb.DirectReply{Refusals: []*bepb.DirectRefusal{{Table: words[1], Reason: words[2]}}}
 				}
-				r.note("d", &bepb.DirectHead{Client: words[0] + ":1"}, reply)
+				r.note("d", "", &bepb.DirectHead{Client: words[0] + ":1"}, reply)
 			}
 			if got := noticesOf(r); got != want {
 				t.Errorf("%s: got %q, want %q", steps, got, want)
@@ -74,7 +74,7 @@ func TestManyRefusedTablesTakeBoundedMemory(t *testing.T) {
 		for range 10 {
 			s.ask("POST /write?db=d", lines.String())
 		}
-		if logged := strings.Count(log.String(), "\n"); len(r.streaks) != maxStreaks || len(r.Notices()) != maxStreaks || logged != maxStreaks {
+		if logged := strings.Count(log.String(), "\n"); len(r.streaks) != maxUserStreaks || len(r.Notices()) != maxUserStreaks || logged != maxUserStreaks {
 			t.Errorf("%d streaks, %d notices, %d lines in the log", len(r.streaks), len(r.Notices()), logged)
 		}
 		time.Sleep(refusedLife + time.Second)
@@ -122,9 +122,23 @@ func TestEachRefusalHasAReason(t *testing.T) {
 func TestRefusalsOfAnOlderBackend(t *testing.T) {
 	r := NewRefusals(slog.New(slog.DiscardHandler))
 	for range noticeAfter {
-		r.note("d", &bepb.DirectHead{}, &bepb.DirectReply{Status: 503, Body: []byte("no quorum")})
+		r.note("d", "", &bepb.DirectHead{}, &bepb.DirectReply{Status: 503, Body: []byte("no quorum")})
 	}
 	if got := noticesOf(r); got != "d. unavailable" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestNoUserCrowdsOutAnother(t *testing.T) {
+	r := NewRefusals(slog.New(slog.DiscardHandler))
+	denied := &bepb.DirectReply{Refusals: []*bepb.DirectRefusal{{Reason: ReasonPrivilege}}}
+	for i := range 2 * maxStreaks {
+		r.note(fmt.Sprint("made_up_", i), "eve", &bepb.DirectHead{}, denied)
+	}
+	for range noticeAfter {
+		r.note("real", "ann", &bepb.DirectHead{}, denied)
+	}
+	if got := noticesOf(r); got != "real. privilege" {
+		t.Errorf("the notices are %q", got)
 	}
 }

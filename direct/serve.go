@@ -151,7 +151,11 @@ func (n *Node) note(h *bepb.DirectHead, reply *bepb.DirectReply, loggedIn bool) 
 	if !loggedIn && !slices.Contains(n.Databases(priv.Root), db) || ddl.CheckDatabaseName(db) != nil {
 		db = ""
 	}
-	n.Refusals.note(db, h, reply)
+	user := ""
+	if loggedIn {
+		user = h.User
+	}
+	n.Refusals.note(db, user, h, reply)
 }
 
 // Answer says what has become of a batch whose loads have ended.

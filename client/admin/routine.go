@@ -57,7 +57,7 @@ func RoutineLoads(ctx context.Context, c Runner) ([]RoutineLoad, error) {
 	return jobs, err
 }
 
-// HideRows drops the reasons and warnings of routine loads, which may quote their messages.
+// HideRows drops the reasons and warnings of routine loads and direct writes, which may quote rows.
 func (s *Status) HideRows() {
 	for i := range s.RoutineLoads {
 		s.RoutineLoads[i].Message = ""
@@ -65,6 +65,11 @@ func (s *Status) HideRows() {
 	for i, p := range s.Problems {
 		if strings.HasPrefix(p.What, "routine load ") {
 			s.Problems[i].What, _, _ = strings.Cut(p.What, ": ")
+		}
+	}
+	for i, n := range s.Notices {
+		if strings.HasPrefix(n.What, "direct writes to ") {
+			s.Notices[i].What, _, _ = strings.Cut(n.What, ": ")
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
@@ -22,10 +23,16 @@ func missing(err error, ifExists bool) error {
 	return err
 }
 
+// maxUserName is in bytes, and has room for an e-mail address.
+const maxUserName = 128
+
 func (s *request) createUser(st *ddl.CreateUser) (meta.Command, error) {
 	name, err := access.AccountName(st.User)
 	if err != nil {
 		return nil, err
+	}
+	if len(name) > maxUserName || strings.ContainsFunc(name, unicode.IsControl) {
+		return nil, doriserr.New(doriserr.Analysis, "%.40q cannot name a user: a name has at most %d bytes, and no control characters", name, maxUserName)
 	}
 	u := meta.User{Name: name, Roles: st.Roles}
 	u.Account = u.With(s.fitOptions(&u, st.Options), 0)

@@ -22,7 +22,7 @@ func showNotices(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	_, notices := s.reportRetention(time.Now())
 	_, unclaimed := s.doubtedFolders()
 	_, slow := s.nodeFaults()
-	notices = slices.Concat(slow, notices, unclaimed, s.reachedLimits(), s.senderNotices(), s.fullTargets(), s.outgrownBuckets(), s.overwrites())
+	notices = slices.Concat(slow, notices, unclaimed, s.reachedLimits(), s.senderNotices(s.user), s.fullTargets(), s.outgrownBuckets(), s.overwrites())
 	for _, risk := range s.Risks() {
 		notices = append(notices, risk.notices...)
 	}

@@ -76,7 +76,7 @@ const invisibleAfter = time.Minute
 func (s *Server) Problems() []Problem {
 	_, unclaimed := s.doubtedFolders()
 	_, slow := s.nodeFaults()
-	return slices.Concat(s.problems(nil), s.reachedLimits(), s.senderNotices(), unclaimed, slow)
+	return slices.Concat(s.problems(nil), s.reachedLimits(), s.senderNotices(nil), unclaimed, slow)
 }
 
 // problems quotes only messages that the user may see, and none if that is nil.

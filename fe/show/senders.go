@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dorisgo/direct"
+	"dorisgo/fe/access"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
@@ -23,8 +24,8 @@ var senderCures = map[string]string{
 }
 
 // senderNotices lists the tables and databases whose direct writes keep being refused on any node.
-// They are notices, so that no sender can make the cluster count as unhealthy.
-func (s *Server) senderNotices() (list []Problem) {
+// They are notices, so that no sender can make the cluster count as unhealthy. They quote only rows that the user may see, and none if that is nil.
+func (s *Server) senderNotices(user *access.User) (list []Problem) {
 	var all []*fepb.SenderNotice
 	if s.Cluster.SenderNotices != nil {
 		all = s.Cluster.SenderNotices()
@@ -41,7 +42,7 @@ func (s *Server) senderNotices() (list []Problem) {
 		return cmp.Or(cmp.Compare(a.Db, b.Db), cmp.Compare(a.Table, b.Table), cmp.Compare(b.LastMs, a.LastMs))
 	})
 	for _, n := range all {
-		p := describeSender(n)
+		p := describeSender(n, user != nil && user.SeesRows("", meta.Scope{DB: n.Db, Table: n.Table}))
 		if !slices.ContainsFunc(list, func(newer Problem) bool { return newer.On == p.On }) {
 			list = append(list, p)
 		}
@@ -49,7 +50,7 @@ func (s *Server) senderNotices() (list []Problem) {
 	return list
 }
 
-func describeSender(n *fepb.SenderNotice) Problem {
+func describeSender(n *fepb.SenderNotice, seesRows bool) Problem {
 	target := "table " + n.Db + "." + n.Table
 	if n.Db == "" {
 		target = "an unknown database"
@@ -61,6 +62,10 @@ func describeSender(n *fepb.SenderNotice) Problem {
 	if n.Reason == direct.ReasonBadRows {
 		what += ", in whole or in part"
 	}
-	p.What = fmt.Sprintf("%s (last from %s, %s ago): %s", what, n.Host, max(0, time.Since(time.UnixMilli(n.LastMs))).Round(time.Second), n.Text)
+	text := n.Text
+	if !seesRows && direct.MayQuoteRows(n.Reason) {
+		text = withheld
+	}
+	p.What = fmt.Sprintf("%s (last from %s, %s ago): %s", what, n.Host, max(0, time.Since(time.UnixMilli(n.LastMs))).Round(time.Second), text)
 	return p
 }

@@ -91,7 +91,7 @@ func withoutRows(l *bepb.StreamLoadRecord) *bepb.StreamLoadRecord {
 	if l.FirstError != "" {
 		l.FirstError = withheld
 	}
-	if l.Status == "Fail" {
+	if l.Message != "OK" { // a stored load has its warnings there
 		l.Message = withheld
 	}
 	return l
