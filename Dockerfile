@@ -11,6 +11,8 @@ LABEL org.opencontainers.image.title="dorisgo" \
       org.opencontainers.image.version="$VERSION" \
       org.opencontainers.image.revision="$REVISION"
 USER 65532:65532
+# Nodes without a cluster_token share the one that the first writes here.
+ENV XDG_CONFIG_HOME=/config
 EXPOSE 9030 8030 8040 9010 9011 9020 9060 9061
 HEALTHCHECK --interval=5s --timeout=10s --start-period=60s CMD ["/dorisgo", "health"]
 # One image for every role: standalone, fe start, be start.
@@ -31,7 +33,7 @@ COPY . .
 RUN make image-files
 
 FROM base
-# The binary, /licenses.txt, /etc/ssl/certs/ca-certificates.crt for S3 over HTTPS, and /data and /tmp, where every user may write.
+# The binary, /licenses.txt, /etc/ssl/certs/ca-certificates.crt for S3 over HTTPS, and /data, /config and /tmp, where every user may write.
 COPY --from=build /src/bin/image/ /
 WORKDIR /data
 VOLUME /data

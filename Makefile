@@ -83,7 +83,7 @@ compiler:
 	  else echo "dorisgo needs a C++ compiler: install g++ (Debian: apt-get install g++) and run make again" >&2; exit 1; fi; }
 
 .PHONY: image image-files image-test
-## image: the container image IMAGE, of a binary that this Linux machine builds. Its /data and /tmp belong to every user.
+## image: the container image IMAGE, of a binary that this Linux machine builds. Its /data, /config and /tmp belong to every user.
 IMAGE ?= dorisgo
 BINARY = bin/dorisgo
 # The root certificates of the image are this machine's, from where Debian, Red Hat, SUSE or Alpine keep them.
@@ -93,7 +93,7 @@ image: image-files
 
 image-files: build
 	@grep -qs 'BEGIN CERTIFICATE' '$(CA_BUNDLE)' || { echo "the image needs root certificates: install the package ca-certificates, or name a PEM file with CA_BUNDLE=" >&2; exit 1; }
-	rm -rf bin/image && mkdir -p bin/image/data bin/image/tmp && chmod 1777 bin/image/* && ln $(BINARY) bin/image/dorisgo
+	rm -rf bin/image && mkdir -p bin/image/data bin/image/config bin/image/tmp && chmod 1777 bin/image/* && ln $(BINARY) bin/image/dorisgo
 	umask 022 && mkdir -p bin/image/etc/ssl/certs && cat '$(CA_BUNDLE)' >bin/image/etc/ssl/certs/ca-certificates.crt
 	install -m 644 bin/licenses.txt bin/image
 

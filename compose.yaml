@@ -1,5 +1,5 @@
 # A cluster to try out, built from this clone: docker compose up --build
-# Its cluster token is public. To keep a cluster, follow docs/compose.md.
+# To keep a cluster, follow docs/compose.md.
 name: dorisgo-trial
 
 services:
@@ -10,8 +10,4 @@ services:
   be2: {extends: {file: examples/compose.yaml, service: be2}, pull_policy: never}
   be3: {extends: {file: examples/compose.yaml, service: be3}, pull_policy: never}
 
-volumes: {fe1: , fe2: , fe3: , be1: , be2: , be3: }
-
-secrets:
-  cluster_token:
-    file: examples/trial-token
+volumes: {token: , fe1: , fe2: , fe3: , be1: , be2: , be3: }

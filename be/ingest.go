@@ -12,6 +12,7 @@ import (
 	behttp "dorisgo/be/http"
 	"dorisgo/be/ingest"
 	"dorisgo/be/kafka"
+	bemetrics "dorisgo/be/metrics"
 	berpc "dorisgo/be/rpc"
 	"dorisgo/be/write"
 	"dorisgo/block"
@@ -20,6 +21,7 @@ import (
 	"dorisgo/internal/forward"
 	"dorisgo/internal/tcp"
 	"dorisgo/load/errlog"
+	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/rpc/bepb"
 )
@@ -44,7 +46,10 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	}
 	n.audit = audit.EventsOf(cfg.Audit, func(user string) bool { return n.Catalog.User(user) != nil })
 	n.Resolver = &write.Resolver{Catalog: n.Catalog, Sink: n.Sink, Self: cfg.Pool.Self()}
-	n.Resolver.Guard = &priv.Guard{User: n.Catalog.User, Report: n.Resolver.ReportLogin, CatchUp: n.Resolver.CatchUp, TicketKeys: cfg.Pool.Self().TicketKeys}
+	n.Resolver.Guard = &priv.Guard{
+		User: n.Catalog.User, Report: n.Resolver.ReportLogin, CatchUp: n.Resolver.CatchUp, TicketKeys: cfg.Pool.Self().TicketKeys,
+		Rules: cfg.Origins, Upgrading: func() bool { return n.Sink.FeatureLevel() < meta.ClosedLevel }, Logger: n.log,
+	}
 	n.forwarder.peers = peers
 	n.Writer = write.NewWriter(write.Options{
 		BackendID: n.ID, Tables: n.Resolver, Groups: n.Groups, Pulse: &n.pulse, Sink: n.Sink, HasKeys: peers.HasKeys, MaxRowBytes: cfg.MaxRowBytes,
@@ -75,7 +80,7 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	n.Pipeline = ingest.NewPipeline(o)
 	n.directWrites = directwrite.NewService(n.Pipeline, n.Writer, cfg.MemoryLimit)
 	n.refusals = direct.NewRefusals(n.log)
-	n.Metrics.Registry().MustRegister(n.refusals.Counter)
+	n.Metrics.Registry().MustRegister(n.refusals.Counter, bemetrics.FailedLogins.CounterFunc(n.Resolver.Guard.Failures.Load))
 	n.kafka = &kafka.Service{
 		Pipeline: n.Pipeline, Tables: n.Resolver, Running: &n.inflight, Stopping: n.stopping.Done(), Dial: cfg.DialKafka,
 		BatchMemory: cfg.KafkaBatchBytes, MaxRowBytes: n.Writer.MaxRowBytes, Logger: n.log,
@@ -86,9 +91,10 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 // Handler is the node's HTTP interface. o has what comes from the configuration.
 func (n *Node) Handler(o behttp.Options) http.Handler {
 	o.Pipeline, o.ErrorLogs, o.Accounts, o.FinishTwoPhase = n.Pipeline, n.History.ErrorLogs, n.Resolver, n.Sink.FinishTwoPhase
-	o.IsBackend, o.Orphans, o.Health, o.Metrics, o.Logger = n.Catalog.Serves, &n.orphans, n.Health, n.Metrics.Handler(), n.log
+	o.IsBackend, o.Orphans, o.Health, o.Logger = n.Catalog.Serves, &n.orphans, n.Health, n.log
+	o.Metrics, o.NamelessMetrics = n.Metrics.Handler(), n.Metrics.NamelessHandler()
 	o.Host, o.S3, o.Direct, o.Audit = n.cfg.Host, n.s3, n.direct(), n.audit
-	o.DialHTTPS = forward.HTTPSDialer(n.cfg.Pool, n.cfg.Certs, n.Catalog.Backends)
+	o.DialBackend = forward.Dialer(n.cfg.Pool, n.Catalog.Backends)
 	server := behttp.New(o)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n.requests.Enter() // never closed

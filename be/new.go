@@ -3,7 +3,6 @@ package be
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -24,6 +23,7 @@ import (
 	"dorisgo/groupcommit/wal"
 	"dorisgo/internal/audit"
 	"dorisgo/internal/machine"
+	"dorisgo/internal/origin"
 	"dorisgo/internal/profiles"
 	"dorisgo/internal/trust"
 	"dorisgo/query/duck"
@@ -72,14 +72,13 @@ func Configure(c *conf.BE, at Place) (Config, error) {
 	if err != nil {
 		return Config{}, err
 	}
-	var flightTLS *tls.Config
-	var certs *trust.Certs
-	if c.HTTPS.Get() {
-		certs, err = trust.Open(trust.Files{Cert: c.Cert.Get(), Key: c.CertKey.Get()}, at.Logger)
-		if err != nil {
-			return Config{}, fmt.Errorf("enable_https: %w", err)
-		}
-		at.HTTP, flightTLS = tls.NewListener(at.HTTP, certs.Server()), certs.Server()
+	https, err := trust.NewAuthority(at.Pool.Self().Tokens(), at.Host).Server(trust.Files{Cert: c.Cert.Get(), Key: c.CertKey.Get()}, at.Logger)
+	if err != nil {
+		return Config{}, fmt.Errorf("ssl_certificate_path: %w", err)
+	}
+	origins, err := origin.NewRules(c.Passwordless.List(","), c.PlainHTTP.List(","))
+	if err != nil {
+		return Config{}, err
 	}
 	if c.InlineLimit.Get() == 0 {
 		at.Logger.Warn("inline_rowset_max_bytes = 0 means the default, 1 MiB: set 1 to make a file of every rowset")
@@ -87,8 +86,11 @@ func Configure(c *conf.BE, at Place) (Config, error) {
 	mem := divideMemory(c, machine.Memory())
 	duck.CapProcess(mem.engines)
 	cfg := config(c, mem, roots, wals)
-	cfg.Place, cfg.FlightTLS = at, flightTLS
-	cfg.Certs = certs
+	cfg.Place = at
+	cfg.TLS, cfg.Origins = https, origins
+	if c.HTTPS.Get() {
+		cfg.FlightTLS = https
+	}
 	cfg.PublicHost, cfg.FlightProxyPort = c.PublicHost.Get(), max(0, c.FlightProxyPort.Int())
 	cfg.CPUTime = func() time.Duration { return machine.CPUTime() / time.Duration(machine.Processors()) }
 	cfg.Site = &fepb.Site{Zone: c.Zone.Get(), Machine: c.Machine.Get()}

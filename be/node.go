@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -42,11 +41,12 @@ import (
 	"dorisgo/internal/audit"
 	"dorisgo/internal/egress"
 	"dorisgo/internal/health"
+	"dorisgo/internal/httpport"
+	"dorisgo/internal/origin"
 	"dorisgo/internal/pulse"
 	"dorisgo/internal/retry"
 	"dorisgo/internal/share"
 	"dorisgo/internal/tcp"
-	"dorisgo/internal/trust"
 	"dorisgo/meta"
 	"dorisgo/query/duck"
 	"dorisgo/query/exec"
@@ -118,9 +118,10 @@ type Config struct {
 	RecordLoads func() bool
 	// Pins bounds the files that outside readers keep; nil is the keys' defaults.
 	Pins func() pins.Limits
-	// HTTPS says that Place.HTTP speaks TLS, with Certs.
-	HTTPS bool
-	Certs *trust.Certs
+	// TLS serves HTTPS on Place.HTTP; nil serves none. HTTPS refuses plain HTTP there.
+	TLS     *tls.Config
+	HTTPS   bool
+	Origins origin.Rules
 	// FlightTLS is nil if Place.Flight speaks no TLS. Clients are sent to PublicHost and
 	// FlightProxyPort, if they are set, instead of to that listener.
 	FlightTLS       *tls.Config
@@ -551,8 +552,8 @@ func (n *Node) serve() error {
 	server.Copy = write.NewCopier(n.Writer, &n.inflight, n.Engine).CopyTablet
 	n.s3 = n.offerObjects(n.Pins)
 	server.Register(n.rpc)
-	if cfg.HTTPS {
-		n.acceptHTTP(n.rpc.ListenHTTPS(cfg.RPC))
+	if cfg.HTTP != nil {
+		n.acceptHTTP(&httpport.Port{Listener: n.rpc.ListenRelayed(cfg.RPC), Relayed: true})
 	}
 	n.catchUp.since = time.Now()
 	n.run("gRPC", func() error { return n.rpc.Serve(cfg.RPC) })
@@ -580,14 +581,11 @@ func (n *Node) serveHTTP() {
 	if n.cfg.HTTP == nil {
 		return
 	}
-	n.http = &http.Server{
-		Handler: n.front, BaseContext: func(net.Listener) context.Context { return n.ctx }, ConnContext: behttp.ConnContext,
-		ReadHeaderTimeout: 30 * time.Second, IdleTimeout: 5 * time.Minute, ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug),
-	}
-	n.acceptHTTP(n.cfg.HTTP)
+	n.http = httpport.NewServer(n.ctx, n.front, behttp.ConnContext, n.log)
+	n.acceptHTTP(&httpport.Port{Listener: n.cfg.HTTP, TLS: n.cfg.TLS, OnlyTLS: n.cfg.HTTPS})
 }
 
-func (n *Node) acceptHTTP(l net.Listener) {
+func (n *Node) acceptHTTP(l *httpport.Port) {
 	n.run("HTTP", func() error {
 		if err := n.http.Serve(l); !errors.Is(err, http.ErrServerClosed) {
 			return err

@@ -10,6 +10,9 @@ import (
 	"strings"
 
 	"github.com/go-sql-driver/mysql"
+
+	"dorisgo/internal/tcp"
+	"dorisgo/internal/trust"
 )
 
 // Address is a frontend's MySQL endpoint and who logs in.
@@ -18,7 +21,7 @@ type Address struct {
 	Port           int
 	User, Password string
 	DB             string
-	// TLS, if set, encrypts the connection.
+	// TLS, if set, demands encryption. Otherwise a connection is encrypted if the frontend offers that.
 	TLS *tls.Config
 	// Params are session variables that the driver sets at connect.
 	Params map[string]string
@@ -34,6 +37,9 @@ func Open(a Address) (*sql.DB, error) {
 	c.Net, c.Addr = "tcp", net.JoinHostPort(a.Host, strconv.Itoa(a.Port))
 	c.User, c.Passwd, c.DBName, c.Params = a.User, a.Password, a.DB, a.Params
 	c.TLS = a.TLS
+	if a.TLS == nil && !tcp.IsLoopback(a.Host) {
+		c.TLS, c.AllowFallbackToPlaintext = trust.Unverified(), true
+	}
 	var attributes []string
 	if a.AllowExpired {
 		attributes = append(attributes, "handles_expired_password:1")

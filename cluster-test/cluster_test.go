@@ -129,7 +129,7 @@ func startCluster(d *docker, binaries ...string) *cluster {
 	}
 	for i := range frontends {
 		c.fes = append(c.fes, add(fmt.Sprintf("fe-%d", i+1), i == frontends-1, "fe", "start", "--set", "meta_dir=/data/meta", "--set", "metadata_compare_interval_second=5",
-			"--set", "feature_level_delay_second=5", "--set", "dynamic_partition_check_interval_seconds=10",
+			"--set", "initial_root_password="+rootPassword, "--set", "feature_level_delay_second=5", "--set", "dynamic_partition_check_interval_seconds=10",
 			// Groups of dropped tables keep their WALs until then.
 			"--set", "catalog_trash_expire_second=10"))
 	}
@@ -147,6 +147,8 @@ func startCluster(d *docker, binaries ...string) *cluster {
 	return c
 }
 
+const rootPassword = "of-the-chaos-test"
+
 // seeds are the addresses of all FEs, for frontends.
 func seeds() string {
 	var addrs []string
@@ -161,6 +163,7 @@ func seeds() string {
 func (c *cluster) open(node, db string, params map[string]string) *sql.DB {
 	conf := mysql.NewConfig()
 	conf.Net, conf.Addr, conf.User, conf.DBName, conf.Params = "tcp", node+":9030", "root", db, params
+	conf.Passwd, conf.TLSConfig = rootPassword, "preferred"
 	conf.DialFunc, conf.InterpolateParams, conf.Logger = c.dial, true, &mysql.NopLogger{}
 	connector, err := mysql.NewConnector(conf)
 	if err != nil {
@@ -286,7 +289,7 @@ func (c *cluster) noWALs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	req.SetBasicAuth("root", "")
+	req.SetBasicAuth("root", rootPassword)
 	client := c.http()
 	defer client.CloseIdleConnections()
 	res, err := client.Do(req)

@@ -123,7 +123,7 @@ func (c *cluster) awaitProbes(ctx context.Context, db *sql.DB, key int64, died t
 
 // dropBackend runs the operator's command, which refuses if anything would be lost.
 func (c *cluster) dropBackend(ctx context.Context, n *node) error {
-	cmd := exec.CommandContext(ctx, c.tool, "be", "drop", n.name+":9050", "-H", c.fes[0].ip.Load().String())
+	cmd := exec.CommandContext(ctx, c.tool, "be", "drop", n.name+":9050", "-p", rootPassword, "-H", c.fes[0].ip.Load().String())
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w: %s", cmd, err, strings.TrimSpace(string(out)))
 	}

@@ -39,7 +39,7 @@ func (c *cluster) http() *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{DialContext: c.dial, ExpectContinueTimeout: 5 * time.Second},
 		CheckRedirect: func(r *http.Request, _ []*http.Request) error {
-			r.SetBasicAuth("root", "") // as curl --location-trusted
+			r.SetBasicAuth("root", rootPassword) // as curl --location-trusted
 			return nil
 		},
 	}
@@ -141,7 +141,7 @@ func (s *streamer) put(ctx context.Context, path string, body []byte, header map
 		req.Body, _ = req.GetBody()
 		req.ContentLength = -1
 	}
-	req.SetBasicAuth("root", "")
+	req.SetBasicAuth("root", rootPassword)
 	for k, v := range header {
 		req.Header.Set(k, v)
 	}

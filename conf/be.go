@@ -7,7 +7,7 @@ type BE struct {
 
 	_ struct{} `section:"Addresses"`
 
-	ListenHost      Text `key:"listen_host" default:"0.0.0.0" doc:"address on which the node listens. Without cluster_token, the ports between nodes listen on 127.0.0.1 only"`
+	ListenHost      Text `key:"listen_host" default:"0.0.0.0" doc:"address on which the node listens. Without any of cluster_token, advertise_host and priority_networks, the ports between nodes listen on 127.0.0.1 only"`
 	AdvertiseHost   Text `key:"advertise_host" default:"" doc:"name or address by which other nodes reach this node. If empty, an address is chosen by priority_networks"`
 	Priority        Text `key:"priority_networks" default:"" doc:"networks in CIDR form, separated by semicolons, from which the node's own address is chosen"`
 	WebPort         Int  `key:"webserver_port" default:"8040" range:"0..65535" doc:"HTTP port, for Stream Load, administration and metrics"`
@@ -27,16 +27,17 @@ type BE struct {
 	ZoneService  Text `key:"zone_service" default:"" doc:"name of a Kubernetes Service that selects this node's pod. If zone is empty, the node reads its zone from that Service's EndpointSlices when it starts. machine must be the name of the Kubernetes node, and the pod's service account needs permission to list EndpointSlices"`
 	ZoneCache    Text `key:"zone_cache_file" default:"" doc:"file in which the node keeps the zone that it read from zone_service, for starts at which Kubernetes does not answer. Put it outside the node's data directories"`
 	GossipSeeds  Text `key:"gossip_seeds" default:"" doc:"host:gossip_port of some nodes, separated by commas, through which this node finds the others"`
-	ClusterToken Text `key:"cluster_token" default:"" secret:"true" file:"file to use instead of cluster_token, with one token per line. The node accepts all of them, and uses the first for its own connections" doc:"secret shared by all nodes of the cluster, 20 characters or more. Without it, the ports between nodes listen on 127.0.0.1 only"`
-	PeerTLS      Text `key:"peer_tls" default:"off" choices:"off,prefer,require" doc:"TLS between nodes: off, prefer (encrypt, but also accept unencrypted connections) or require"`
+	ClusterToken Text `key:"cluster_token" default:"" secret:"true" file:"file to use instead of cluster_token, with one token per line. The node accepts all of them, and uses the first for its own connections" doc:"secret shared by all nodes of the cluster, 20 characters or more. If empty, the nodes of one user [share a generated one](security.md#the-cluster-token)"`
+	Passwordless Text `key:"passwordless_from" default:"" doc:"addresses or networks, separated by commas, from which everybody may use an account without a password. The word gateway is the default gateway, where a container sees its host"`
+	PlainHTTP    Text `key:"plain_http_from" default:"" doc:"public addresses or networks, separated by commas, that may send passwords unencrypted. Private ones always may"`
 	PeerCert     Text `key:"peer_tls_cert" default:"" doc:"PEM file with the certificate and chain that this node shows to other nodes. If empty, the node generates a certificate at each start"`
 	PeerKey      Text `key:"peer_tls_key" default:"" doc:"PEM file with the private key of peer_tls_cert; leave it empty if the certificate's file contains the key"`
 	PeerCA       Text `key:"peer_tls_ca" default:"" doc:"PEM file with the certificate authorities that must have signed other nodes' certificates. If empty, certificates are not verified"`
 
 	_ struct{} `section:"Security"`
 
-	HTTPS   Bool `key:"enable_https" default:"false" doc:"serve HTTPS in place of HTTP on webserver_port, and TLS on arrow_flight_sql_port. Set the same value on every node"`
-	Cert    Text `key:"ssl_certificate_path" default:"" doc:"PEM file with the certificate and chain that the node shows to clients"`
+	HTTPS   Bool `key:"enable_https" default:"false" doc:"refuse plain HTTP on webserver_port, and demand TLS on arrow_flight_sql_port. Set the same value on every node"`
+	Cert    Text `key:"ssl_certificate_path" default:"" doc:"PEM file with the certificate and chain that the node shows to clients. If empty, [the cluster makes one](security.md#encryption)"`
 	CertKey Text `key:"ssl_private_key_path" default:"" doc:"PEM file with the private key of ssl_certificate_path; leave it empty if the certificate's file contains the key"`
 
 	_ struct{} `section:"Storage"`

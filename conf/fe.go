@@ -7,7 +7,7 @@ type FE struct {
 
 	_ struct{} `section:"Addresses"`
 
-	ListenHost    Text `key:"listen_host" default:"0.0.0.0" doc:"address on which the node listens. Without cluster_token, the ports between nodes listen on 127.0.0.1 only"`
+	ListenHost    Text `key:"listen_host" default:"0.0.0.0" doc:"address on which the node listens. Without any of cluster_token, advertise_host and priority_networks, the ports between nodes listen on 127.0.0.1 only"`
 	AdvertiseHost Text `key:"advertise_host" default:"" doc:"name or address by which other nodes and clients reach this node. If empty, an address is chosen by priority_networks"`
 	Priority      Text `key:"priority_networks" default:"" doc:"networks in CIDR form, separated by semicolons, from which the node's own address is chosen"`
 	QueryPort     Int  `key:"query_port" default:"9030" range:"0..65535" doc:"port of the MySQL protocol"`
@@ -30,9 +30,10 @@ type FE struct {
 	ZoneService  Text `key:"zone_service" default:"" doc:"name of a Kubernetes Service that selects this node's pod. If zone is empty, the node reads its zone from that Service's EndpointSlices when it starts. machine must be the name of the Kubernetes node, and the pod's service account needs permission to list EndpointSlices"`
 	ZoneCache    Text `key:"zone_cache_file" default:"" doc:"file in which the node keeps the zone that it read from zone_service, for starts at which Kubernetes does not answer. Put it outside the node's data directories"`
 	GossipSeeds  Text `key:"gossip_seeds" default:"" doc:"host:gossip_port of some nodes, separated by commas, through which this node finds the others"`
-	ClusterToken Text `key:"cluster_token" default:"" secret:"true" file:"file to use instead of cluster_token, with one token per line. The node accepts all of them, and uses the first for its own connections" doc:"secret shared by all nodes of the cluster, 20 characters or more. Without it, the ports between nodes listen on 127.0.0.1 only"`
-	RootPassword Text `key:"initial_root_password" default:"" secret:"true" doc:"password of root and admin in a new cluster, as text or as a hash for IDENTIFIED BY PASSWORD. Once the cluster exists, change passwords with SQL"`
-	PeerTLS      Text `key:"peer_tls" default:"off" choices:"off,prefer,require" doc:"TLS between nodes: off, prefer (encrypt, but also accept unencrypted connections) or require"`
+	ClusterToken Text `key:"cluster_token" default:"" secret:"true" file:"file to use instead of cluster_token, with one token per line. The node accepts all of them, and uses the first for its own connections" doc:"secret shared by all nodes of the cluster, 20 characters or more. If empty, the nodes of one user [share a generated one](security.md#the-cluster-token)"`
+	RootPassword Text `key:"initial_root_password" default:"" secret:"true" doc:"password that root gets when the frontend starts, unless it has one, as text or as a hash for IDENTIFIED BY PASSWORD. Change it later with SQL"`
+	Passwordless Text `key:"passwordless_from" default:"" doc:"addresses or networks, separated by commas, from which everybody may use an account without a password. The word gateway is the default gateway, where a container sees its host"`
+	PlainHTTP    Text `key:"plain_http_from" default:"" doc:"public addresses or networks, separated by commas, that may send passwords unencrypted. Private ones always may"`
 	PeerCert     Text `key:"peer_tls_cert" default:"" doc:"PEM file with the certificate and chain that this node shows to other nodes. If empty, the node generates a certificate at each start"`
 	PeerKey      Text `key:"peer_tls_key" default:"" doc:"PEM file with the private key of peer_tls_cert; leave it empty if the certificate's file contains the key"`
 	PeerCA       Text `key:"peer_tls_ca" default:"" doc:"PEM file with the certificate authorities that must have signed other nodes' certificates. If empty, certificates are not verified"`
@@ -46,14 +47,14 @@ type FE struct {
 
 	_ struct{} `section:"Security"`
 
-	SSL           Bool `key:"enable_ssl" default:"false" doc:"let MySQL clients encrypt their connections with TLS"`
+	SSL           Text `key:"enable_ssl" default:"auto" choices:"auto,true,false" doc:"which MySQL clients are offered TLS: all (true), none (false), or all but those on a loopback address (auto). If true, Flight SQL demands TLS"`
 	WebPage       Bool `key:"enable_web_page" default:"true" doc:"serve the [web page](page.md), with its SQL box, on the HTTP port"`
 	HTTPQuery     Bool `key:"enable_sql_over_http" default:"true" doc:"run statements that are sent to /api/query on the HTTP port, and answer PromQL there. Connectors change schemas through /api/query"`
 	Iceberg       Bool `key:"enable_iceberg_catalog" default:"true" doc:"offer the tables to other engines through an Iceberg REST catalog at /iceberg on the HTTP port"`
 	Tickets       Bool `key:"enable_redirect_ticket" default:"true" mutable:"true" doc:"put a short-lived [ticket](security.md#tickets) into the address to which a load is redirected, for clients that drop their login on a redirect"`
 	RequireTLS    Bool `key:"require_secure_transport" default:"false" doc:"refuse unencrypted connections to the MySQL port, Flight SQL, the web page, the Iceberg catalog and SQL over HTTP"`
-	HTTPS         Bool `key:"enable_https" default:"false" doc:"serve HTTPS on https_port; http_port then redirects there, except for health checks and metrics. Set the same value on every node"`
-	Cert          Text `key:"ssl_certificate_path" default:"" doc:"PEM file with the certificate and chain that the node shows to clients"`
+	HTTPS         Bool `key:"enable_https" default:"false" doc:"serve HTTPS on https_port too, and redirect plain HTTP there, except for health checks and metrics. Set the same value on every node"`
+	Cert          Text `key:"ssl_certificate_path" default:"" doc:"PEM file with the certificate and chain that the node shows to clients. If empty, [the cluster makes one](security.md#encryption)"`
 	CertKey       Text `key:"ssl_private_key_path" default:"" doc:"PEM file with the private key of ssl_certificate_path; leave it empty if the certificate's file contains the key"`
 	MySQLCert     Text `key:"mysql_ssl_default_server_certificate" default:"" doc:"file with the certificate and private key for MySQL clients, PKCS #12 or PEM. If empty, ssl_certificate_path is used"`
 	MySQLCertPass Text `key:"mysql_ssl_default_server_certificate_password" default:"doris" secret:"true" doc:"password of mysql_ssl_default_server_certificate, if that is a PKCS #12 file"`
@@ -65,7 +66,7 @@ type FE struct {
 
 	SkipRootLock Bool `key:"skip_root_lock_check" default:"false" mutable:"true" doc:"let root log in to this frontend's MySQL port with the right password even if the account is locked"`
 	// SkipLocalAuth is not mutable, or else ADMIN_PRIV would be enough to become root.
-	SkipLocalAuth Bool `key:"skip_localhost_auth_check" default:"false" doc:"let root log in to this frontend's MySQL port from 127.0.0.1 or ::1 with any password, to [reset a lost one](security.md#reset-the-root-password)"`
+	SkipLocalAuth Bool `key:"skip_localhost_auth_check" default:"false" doc:"let root log in to this frontend's MySQL port with any password, on the frontend's own machine and as its user or root, to [reset a lost one](security.md#reset-the-root-password)"`
 
 	_ struct{} `section:"MySQL connections and queries"`
 

@@ -12,6 +12,9 @@ import (
 // envPrefix starts the names of environment variables.
 const envPrefix = "DORISGO_"
 
+// retiredKey is accepted by --set, as every unknown key is in a file, since nodes now always do what it asked for.
+const retiredKey = "peer_tls"
+
 // Source is where values come from. Each part may be empty.
 type Source struct {
 	// File is the path of a file of `key = value` lines. FileOptional says that
@@ -85,7 +88,7 @@ func (k *Keys) loadSet(s string, shared bool) error {
 		if err := f.setFrom("--set", text); err != nil {
 			return fmt.Errorf("--set %s: %w", s, err)
 		}
-	case !shared:
+	case !shared && key != retiredKey:
 		return fmt.Errorf("--set %s: %w", key, k.unknown(key))
 	}
 	return nil

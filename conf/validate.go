@@ -9,6 +9,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"dorisgo/internal/origin"
 )
 
 // Validate checks what spans several keys, or a key and its form. All problems
@@ -18,7 +20,6 @@ func (c *FE) Validate() error {
 	order := []string{"query_port", "http_port", "rpc_port", "edit_log_port", "fe_gossip_port", "arrow_flight_sql_port"}
 	if c.HTTPS.Get() {
 		order = append(order, "https_port")
-		v.notEmpty("enable_https is true, but ssl_certificate_path", &c.Cert)
 	}
 	v.ports(map[string]*Int{
 		"https_port": &c.HTTPSPort, "query_port": &c.QueryPort, "http_port": &c.HTTPPort, "rpc_port": &c.RPCPort,
@@ -32,14 +33,15 @@ func (c *FE) Validate() error {
 		v.notEmpty("peer_tls_ca is set, but peer_tls_cert", &c.PeerCert)
 	}
 	v.notEmpty("meta_dir", &c.MetaDir)
-	if c.SSL.Get() && c.MySQLCert.Get() == "" {
-		v.notEmpty("enable_ssl is true, but ssl_certificate_path", &c.Cert)
+	v.origins(&c.Passwordless, &c.PlainHTTP)
+	if c.ForceCert.Get() && c.MySQLCert.Get() == "" {
+		v.notEmpty("ssl_force_client_auth is true, but ssl_certificate_path", &c.Cert)
 	}
 	if c.ForceCert.Get() {
 		v.notEmpty("ssl_force_client_auth is true, but mysql_ssl_default_ca_certificate", &c.MySQLCA)
 	}
-	if c.RequireTLS.Get() && !c.SSL.Get() {
-		v.add("require_secure_transport is true, but enable_ssl is not: nobody could log in")
+	if c.RequireTLS.Get() && c.SSL.Get() == "false" {
+		v.add("require_secure_transport is true, but enable_ssl is false: nobody could log in")
 	}
 	return v.err()
 }
@@ -58,9 +60,7 @@ func (c *BE) Validate() error {
 	if c.PeerCA.Get() != "" {
 		v.notEmpty("peer_tls_ca is set, but peer_tls_cert", &c.PeerCert)
 	}
-	if c.HTTPS.Get() {
-		v.notEmpty("enable_https is true, but ssl_certificate_path", &c.Cert)
-	}
+	v.origins(&c.Passwordless, &c.PlainHTTP)
 	v.distinct("storage_root_path", c.Roots.List(";"), true)
 	v.distinct("group_commit_wal_path", c.WALPath.List(";"), false)
 	for _, dir := range c.WALPath.List(";") {
@@ -148,5 +148,11 @@ func (v *checker) distinct(key string, dirs []string, needed bool) {
 			v.add("%s has %q twice", key, d)
 		}
 		seen[d] = true
+	}
+}
+
+func (v *checker) origins(passwordless, plainHTTP *Text) {
+	if _, err := origin.NewRules(passwordless.List(","), plainHTTP.List(",")); err != nil {
+		v.add("%s", err)
 	}
 }

@@ -58,7 +58,6 @@ edit_log_port = ${p[3]}
 fe_gossip_port = ${p[4]}
 arrow_flight_sql_port = ${p[-1]}
 meta_dir = $dir/fe/meta
-cluster_token = an-example-token
 CONF
   start fe "$bin" fe start --conf "$dir/fe/fe.conf"
   be_pids=()
@@ -75,7 +74,6 @@ arrow_flight_sql_port = ${p[5 + 4 * n + i]}
 # The frontend is found by gossip.
 gossip_seeds = 127.0.0.1:${p[4]}
 storage_root_path = $dir/be$i/storage
-cluster_token = an-example-token
 CONF
     start "be$i" "$bin" be start --conf "$dir/be$i/be.conf" "${@:3}"
     be_pids+=("${pids[-1]}")

@@ -15,7 +15,7 @@ trap 'kill -9 "${pid[@]}" 2>/dev/null || true; wait 2>/dev/null; rm -rf "$dir"' 
 GOFLAGS=${GOFLAGS:--trimpath -tags=netgo,osusergo,grpcnotrace} go build -o "$dir/clients" ./examples/contract
 
 mapfile -t p < <(free_ports 27)
-common=(--set listen_host=127.0.0.1 --set advertise_host=127.0.0.1 --set cluster_token=an-example-token
+common=(--set listen_host=127.0.0.1 --set advertise_host=127.0.0.1
   --set "frontends=127.0.0.1:${p[6]},127.0.0.1:${p[7]},127.0.0.1:${p[8]}")
 mysql=127.0.0.1:${p[0]},127.0.0.1:${p[1]},127.0.0.1:${p[2]}
 

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"dorisgo/conf"
+	"dorisgo/internal/trust"
 	"dorisgo/meta"
 )
 
@@ -45,7 +46,7 @@ func TestDefaultInterval(t *testing.T) {
 func TestStatementMemoryFollowsTheProcess(t *testing.T) {
 	c := conf.DefaultFE()
 	for memory, want := range map[int64]int64{768 << 20: 256 << 20, 64 << 30: 1 << 30} {
-		o, err := protocol(c, Place{Memory: memory})
+		o, err := protocol(c, Place{Memory: memory}, trust.NewAuthority(trust.Token("token"), "fe"))
 		if err != nil || o.StatementMem() != want {
 			t.Errorf("with %d bytes, statements get %d: %v", memory, o.StatementMem(), err)
 		}

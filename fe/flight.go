@@ -11,8 +11,12 @@ func (n *Node) newFlight() *flight.Server {
 	if n.cfg.Flight == nil {
 		return nil
 	}
+	config := n.cfg.Protocol.TLS
+	if n.cfg.Protocol.PlainLoopback { // this port cannot offer TLS without demanding it
+		config = nil
+	}
 	return flight.New(flight.Options{
-		Sessions: n.MySQL, MaxConnections: n.cfg.Protocol.MaxConnections, TLS: n.cfg.Protocol.TLS,
+		Sessions: n.MySQL, MaxConnections: n.cfg.Protocol.MaxConnections, TLS: config,
 		Authenticate: n.logIn, User: n.currentUser,
 		Relay: n.dispatch.Relay, RedirectPolicy: n.cfg.RedirectPolicy,
 		Show: n.show, Version: n.cfg.Version, Audit: n.audit, Logger: n.log,

@@ -1,6 +1,7 @@
 package fe
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -40,7 +41,7 @@ func (f frontend) Authenticate(ctx context.Context, c fehttp.Credentials) (user 
 	} else if !f.n.cfg.Pool.Self().Accepts(c.Token) {
 		err = priv.ErrBadToken
 	}
-	return user, err
+	return user, cmp.Or(f.n.guard.CheckTransport(ctx), err)
 }
 
 // logIn returns the user whose password it is. Its caller may write at once, and no backend checks the password again.

@@ -23,6 +23,7 @@ var (
 	level          = MetricList.Gauge("dorisgo_fe_feature_level", "level", "The cluster's feature level. It rises some time after all nodes are upgraded.")
 	snapshots      = MetricList.Counter("dorisgo_fe_snapshots_sent_total", "snapshots", "Snapshots of the metadata sent to another frontend, which was too far behind to catch up from the log. A frontend that needs several in a row is failing to catch up.", "frontend")
 	connections    = MetricList.Gauge("doris_fe_connection_total", "connections", "Open MySQL connections.")
+	failedLogins   = MetricList.Counter("dorisgo_fe_failed_logins_total", "logins", "Logins that this frontend has refused, on any port.")
 	flightSessions = MetricList.Gauge("dorisgo_fe_flight_sessions", "sessions", "Open sessions of Arrow Flight SQL. They count as MySQL connections too.")
 	flightCalls    = MetricList.Counter("dorisgo_fe_flight_calls_total", "calls", "Calls of Arrow Flight SQL, by their gRPC status code.", "code")
 	flightBytes    = MetricList.Counter("dorisgo_fe_flight_sent_bytes_total", "bytes", "Bytes of record batches that the frontend has sent to clients of Arrow Flight SQL.")
@@ -81,7 +82,18 @@ func (s steps) observe(step string, took time.Duration) {
 }
 
 // collector reads the node's state when metrics are asked for.
-type collector struct{ n *Node }
+type collector struct {
+	n *Node
+	// names labels databases and jobs by their names, and not by their ids.
+	names bool
+}
+
+func (c collector) label(name string, id int64) string {
+	if c.names {
+		return name
+	}
+	return fmtID(id)
+}
 
 // Describe implements prometheus.Collector: the metrics depend on the backends.
 func (collector) Describe(chan<- *prometheus.Desc) {}
@@ -95,6 +107,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 		return 0
 	}
 	connections.Send(ch, float64(c.n.MySQL.Connections()))
+	failedLogins.Send(ch, float64(c.n.guard.Failures.Load()))
 	c.n.collectFlight(ch)
 	isLeader.Send(ch, number(c.n.Raft.IsLeader()))
 	appliedAt.Send(ch, float64(c.n.Raft.AppliedIndex()))
@@ -150,7 +163,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 			alive.Send(ch, number(b.Alive), fmtID(b.ID), b.Host)
 		}
 		for _, db := range st.Databases() {
-			backupFailure.Send(ch, float64(backupFailures[db.Name]/1000), db.Name)
+			backupFailure.Send(ch, float64(backupFailures[db.Name]/1000), c.label(db.Name, db.ID))
 		}
 		if atMs := backupFailures[backup.UnknownDatabase]; atMs != 0 {
 			backupFailure.Send(ch, float64(atMs/1000), backup.UnknownDatabase)
@@ -175,22 +188,25 @@ func (c collector) collectRoutineLoads(ch chan<- prometheus.Metric) {
 	dbs := map[*meta.RoutineLoad]string{}
 	c.n.Raft.View(func(st *meta.State) {
 		for _, j := range st.RoutineLoadsOf(0) {
-			dbs[j] = st.RoutineScope(j).DB
+			if db := st.DatabaseByName(st.RoutineScope(j).DB); db != nil {
+				dbs[j] = c.label(db.Name, db.ID)
+			}
 		}
 	})
 	for j, db := range dbs {
+		name := c.label(j.Name, j.ID)
 		if status := c.n.Admin.Routines.Status(j); len(status.Lag) > 0 {
-			routineLag.Send(ch, float64(status.TotalLag()), db, j.Name)
+			routineLag.Send(ch, float64(status.TotalLag()), db, name)
 		}
-		routineRows.Send(ch, float64(j.Counts.Loaded), db, j.Name, "loaded")
-		routineRows.Send(ch, float64(j.Counts.Errors), db, j.Name, "error")
-		routineRows.Send(ch, float64(j.Counts.Unselected), db, j.Name, "unselected")
+		routineRows.Send(ch, float64(j.Counts.Loaded), db, name, "loaded")
+		routineRows.Send(ch, float64(j.Counts.Errors), db, name, "error")
+		routineRows.Send(ch, float64(j.Counts.Unselected), db, name, "unselected")
 	}
 }
 
-// Metrics serves /metrics.
-func (n *Node) Metrics() http.Handler {
+// Metrics serves /metrics, with or without the names that users have given.
+func (n *Node) Metrics(names bool) http.Handler {
 	reg := prometheus.NewRegistry()
-	reg.MustRegister(collector{n}, n.doris, n.s3.server, n.refusals.Counter, n.steps.HistogramVec, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	reg.MustRegister(collector{n, names}, n.doris, n.s3.server, n.refusals.Counter, n.steps.HistogramVec, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return promhttp.HandlerFor(reg, promhttp.HandlerOpts{})
 }

@@ -3,7 +3,6 @@ package fe
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"fmt"
 	"log/slog"
 	"net"
@@ -21,12 +20,12 @@ import (
 	"dorisgo/fe/tabletsched"
 	"dorisgo/internal/forward"
 	"dorisgo/internal/machine"
+	"dorisgo/internal/origin"
 	"dorisgo/internal/profiles"
 	"dorisgo/internal/s3serve"
 	"dorisgo/internal/tcp"
 	"dorisgo/internal/trust"
 	"dorisgo/meta"
-	"dorisgo/meta/priv"
 	"dorisgo/query/duck"
 	"dorisgo/raftfsm"
 	"dorisgo/rpc/fepb"
@@ -84,20 +83,21 @@ func Configure(c *conf.FE, at Place) (Config, error) {
 	if err != nil {
 		return Config{}, err
 	}
-	mysqlOptions, err := protocol(c, at)
+	authority := trust.NewAuthority(at.Pool.Self().Tokens(), at.Host)
+	mysqlOptions, err := protocol(c, at, authority)
+	if err != nil {
+		return Config{}, err
+	}
+	https, err := authority.Server(trust.Files{Cert: c.Cert.Get(), Key: c.CertKey.Get()}, at.Logger)
+	if err != nil {
+		return Config{}, fmt.Errorf("ssl_certificate_path: %w", err)
+	}
+	origins, err := origin.NewRules(c.Passwordless.List(","), c.PlainHTTP.List(","))
 	if err != nil {
 		return Config{}, err
 	}
 	if c.SkipLocalAuth.Get() {
-		at.Logger.Warn("skip_localhost_auth_check lets every program on this machine, and the clients of a proxy on it, log in as root: set root's password, and restart without the key")
-	}
-	var certs *trust.Certs
-	if c.HTTPS.Get() {
-		certs, err = trust.Open(trust.Files{Cert: c.Cert.Get(), Key: c.CertKey.Get()}, at.Logger)
-		if err != nil {
-			return Config{}, fmt.Errorf("enable_https: %w", err)
-		}
-		at.HTTPS = tls.NewListener(at.HTTPS, certs.Server())
+		at.Logger.Warn("skip_localhost_auth_check lets the programs of this user and of root on this machine log in as root: set root's password, and restart without the key")
 	}
 	// A backend in the same process sets its own limit afterwards.
 	duck.CapProcess(machine.Memory() / 10 * 9)
@@ -106,14 +106,14 @@ func Configure(c *conf.FE, at Place) (Config, error) {
 	election := time.Duration(c.Election.Get()) * time.Millisecond
 	rc.HeartbeatTimeout, rc.ElectionTimeout, rc.LeaderLease = election, election, election*4/5
 	rc.SnapshotEntries = uint64(c.Snapshot.Get())
-	rc.NativeHash, rc.SHA2Hash = priv.HashesOf(c.RootPassword.Get())
 	return Config{
 		Place: at, Raft: rc, Seeds: c.Frontends.List(","), Expected: expected(c), Observer: c.Role.Get() == "observer", Protocol: mysqlOptions, Settings: settings{c}, Limits: limits(c), MetadataLimit: c.MetadataMemory.Bytes,
 		ClusterConfig: clusterConfig(c), Scheduler: schedulerLimits(c), Site: &fepb.Site{Zone: c.Zone.Get(), Machine: c.Machine.Get()},
 		CheckHours:   func() (start, end int) { return c.CheckStart.Int(), c.CheckEnd.Int() },
 		CompareEvery: c.Compare.Seconds(), LevelAfter: c.LevelAfter.Seconds(),
 		Heartbeat: c.Heartbeat.Seconds(), DeadAfter: time.Duration(c.Heartbeat.Get()*c.HeartbeatTry.Get())*time.Second + 2*time.Second,
-		NewHTTP: newHTTP(c, certs, at.Logger), RedirectPolicy: c.RedirectPolicy.Get, KafkaBrokers: c.KafkaBrokers.Get(),
+		TLS: https, Origins: origins, RootPassword: c.RootPassword.Get(),
+		NewHTTP: newHTTP(c, authority, at.Logger), RedirectPolicy: c.RedirectPolicy.Get, KafkaBrokers: c.KafkaBrokers.Get(),
 	}, nil
 }
 
@@ -164,13 +164,13 @@ func clusterConfig(c *conf.FE) map[string]string {
 	return out
 }
 
-func protocol(c *conf.FE, at Place) (mysql.Options, error) {
+func protocol(c *conf.FE, at Place, authority *trust.Authority) (mysql.Options, error) {
 	log, memory := at.Logger, cmp.Or(at.Memory, machine.Memory())
 	o := mysql.Options{
 		Logger: log, AuthPlugin: c.AuthPlugin.Get(), MaxConnections: func() int { return c.MaxConnections.Int() }, MaxPreparedStmts: c.MaxPrepared.Int(),
 		StatementMem: c.Capped("mysql_statement_mem_limit", &c.StatementMem, memory/3), RequireTLS: c.RequireTLS.Get,
 	}
-	if !c.SSL.Get() {
+	if c.SSL.Get() == "false" {
 		return o, nil
 	}
 	files := trust.Files{Cert: c.MySQLCert.Get(), CertPassword: c.MySQLCertPass.Get()}
@@ -180,26 +180,26 @@ func protocol(c *conf.FE, at Place) (mysql.Options, error) {
 	if c.ForceCert.Get() {
 		files.CA, files.CAPassword = c.MySQLCA.Get(), c.MySQLCAPass.Get()
 	}
-	certs, err := trust.Open(files, log)
+	config, err := authority.Server(files, log)
 	if err != nil {
 		return o, fmt.Errorf("enable_ssl: %w", err)
 	}
-	o.TLS = certs.Server()
+	o.TLS, o.PlainLoopback = config, c.SSL.Get() == "auto" && !c.RequireTLS.Get()
 	return o, nil
 }
 
 const onlyByCert = "ssl_force_client_auth demands a certificate, which the HTTP port does not check"
 
 // newHTTP makes the HTTP server by its keys.
-func newHTTP(c *conf.FE, certs *trust.Certs, log *slog.Logger) func(*Node) (http.Handler, error) {
+func newHTTP(c *conf.FE, authority *trust.Authority, log *slog.Logger) func(*Node) (http.Handler, error) {
 	return func(n *Node) (http.Handler, error) {
 		o := fehttp.Options{
 			Frontend: n.HTTPFrontend(), Sessions: n.MySQL, Host: n.cfg.Host, HTTPSPort: tcp.Port(n.cfg.HTTPS),
-			DialHTTPS: forward.HTTPSDialer(n.cfg.Pool, certs, func() (all []*meta.Backend) {
+			Authority: authority.PEM, DialBackend: forward.Dialer(n.cfg.Pool, func() (all []*meta.Backend) {
 				n.Raft.View(func(st *meta.State) { all = st.Backends() })
 				return all
 			}),
-			Direct: n.Direct(), PromQL: n.PromQL().Serve, Audit: n.audit, Metrics: n.Metrics(), Profiles: profiles.Handler(c.Profiles.Get()), Logger: log,
+			Direct: n.Direct(), PromQL: n.PromQL().Serve, Audit: n.audit, Metrics: n.Metrics(true), NamelessMetrics: n.Metrics(false), Profiles: profiles.Handler(c.Profiles.Get()), Logger: log,
 		}
 		// Where every MySQL client needs a certificate, SQL on this port would be a way around it.
 		needsCert := c.RequireTLS.Get() && c.ForceCert.Get()

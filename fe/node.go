@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -51,7 +52,9 @@ import (
 	"dorisgo/internal/audit"
 	"dorisgo/internal/autoid"
 	"dorisgo/internal/health"
+	"dorisgo/internal/httpport"
 	"dorisgo/internal/machine"
+	"dorisgo/internal/origin"
 	"dorisgo/internal/tcp"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -75,6 +78,12 @@ type Config struct {
 	Observer bool
 	// Site has the keys zone and machine.
 	Site *fepb.Site
+
+	// TLS serves HTTPS; nil serves none.
+	TLS     *tls.Config
+	Origins origin.Rules
+	// RootPassword is initial_root_password.
+	RootPassword string
 
 	Protocol mysql.Options
 	Settings admin.Settings
@@ -169,6 +178,8 @@ type Node struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 	failed chan error
+	// rootPasswordApplied is closed when applyRootPassword has ended.
+	rootPasswordApplied chan struct{}
 	// abortStart ends the start, which may wait for others.
 	abortStart context.CancelCauseFunc
 }
@@ -183,7 +194,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	cfg.CompareEvery = cmp.Or(max(cfg.CompareEvery, 0), time.Hour)
 	cfg.LevelAfter = cmp.Or(max(cfg.LevelAfter, 0), 10*time.Minute)
 	cfg.DeadAfter = cmp.Or(max(cfg.DeadAfter, 0), 5*time.Second)
-	n := &Node{cfg: cfg, log: cfg.Logger, failed: make(chan error, 1), front: health.New()}
+	n := &Node{cfg: cfg, log: cfg.Logger, failed: make(chan error, 1), rootPasswordApplied: make(chan struct{}), front: health.New()}
 	n.audit = audit.EventsOf(cfg.Audit, func(user string) bool { return keyCatalog{n.Raft}.User(user) != nil })
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	ctx, n.abortStart = context.WithCancelCause(ctx)
@@ -251,6 +262,12 @@ func (n *Node) start(ctx context.Context) (err error) {
 	}
 	if err := n.register(ctx); err != nil {
 		return err
+	}
+	n.wg.Go(n.applyRootPassword)
+	var isNew bool
+	n.Raft.View(func(st *meta.State) { isNew = len(st.Backends()) == 0 })
+	if isNew {
+		n.AwaitRootPassword(ctx)
 	}
 	n.compareConfig()
 	n.wg.Go(func() { n.cooler.RecordDirectory(n.ctx, n.Raft.CatalogChanged) })
@@ -372,7 +389,7 @@ func (n *Node) wire(members *member.Members) {
 		CatchUp: func(ctx context.Context) error { return n.Raft.CatchUp(ctx, true) },
 		Kill:    func(connection uint32) { n.MySQL.Kill(connection, false) },
 	})
-	n.guard = &priv.Guard{User: func(name string) *meta.User { return n.catalog.Snapshot().User(name) }, Report: n.reportLogin}
+	n.guard = &priv.Guard{User: func(name string) *meta.User { return n.catalog.Snapshot().User(name) }, Report: n.reportLogin, Rules: cfg.Origins, Logger: n.log}
 	n.Exec = exec.New(exec.Config{
 		Catalog: n.catalog, Cluster: n.facts, Dispatch: n.dispatch, Show: n.show, Admin: n.Admin,
 		IDs: ids, Locks: n.locks, Guard: n.guard, Limits: cfg.Limits, Audit: cfg.Audit, Queried: n.doris.queried, Logger: n.log,
@@ -510,13 +527,14 @@ func (n *Node) known() (ok bool) {
 
 // serveHTTP answers probes from the start on; everybody else waits for openHTTP.
 func (n *Node) serveHTTP() {
-	n.http = &http.Server{Handler: n.front, BaseContext: func(net.Listener) context.Context { return n.ctx }, ReadHeaderTimeout: 30 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 5 * time.Minute, ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug)}
+	n.http = httpport.NewServer(n.ctx, n.front, nil, n.log)
+	n.http.ReadTimeout = time.Minute
 	for what, l := range map[string]net.Listener{"HTTP": n.cfg.HTTP, "HTTPS": n.cfg.HTTPS} {
 		if l == nil {
 			continue
 		}
 		n.run(what, func() error {
-			if err := n.http.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+			if err := n.http.Serve(&httpport.Port{Listener: l, TLS: n.cfg.TLS, OnlyTLS: l == n.cfg.HTTPS}); !errors.Is(err, http.ErrServerClosed) {
 				return err
 			}
 			return nil

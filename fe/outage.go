@@ -30,6 +30,7 @@ type outage struct {
 
 func newOutage(n *Node) *outage {
 	o := &outage{n: n}
+	o.guard.Rules = n.cfg.Origins
 	o.guard.Report = func(context.Context, string, bool) error { return cluster.ErrNoLeader }
 	o.guard.User = func(name string) *meta.User {
 		u, _ := o.Operator(name)

@@ -9,6 +9,7 @@ import (
 
 	"dorisgo/client"
 	"dorisgo/fe/admin"
+	"dorisgo/internal/origin"
 	"dorisgo/meta"
 	"dorisgo/raftfsm"
 	"dorisgo/rpc/peer"
@@ -36,7 +37,7 @@ func TestALoginThatBeginsBeforeTheAccountsAreKnown(t *testing.T) {
 		n.readiness.joined.Store(joined)
 		c := n.outage.credential("root", errors.New("closed"))
 		n.readiness.joined.Store(true)
-		refusal := c.Decide(t.Context(), true, false)
+		refusal := c.Decide(origin.With(t.Context(), origin.Relayed("")), true, false)
 		challenged, listed := len(c.Native) > 0, strings.Contains(refusal.Error(), client.NodesMark)
 		if listed != challenged || joined && !listed {
 			t.Errorf("joined: %v, asked for the password: %v, and got: %v", joined, challenged, refusal)

@@ -15,14 +15,13 @@ var clusterCommands = []*commandType{
 	define[*CompareState]("compare_state", 0),
 }
 
-// InitCluster gives the cluster its identity, the users root and admin with one
-// password, if any, and the cluster-wide configuration keys of whoever founds it. A repeat with
-// the same id succeeds.
+// InitCluster gives the cluster its identity, the users root and admin, and the cluster-wide
+// configuration keys of whoever founds it. A repeat with the same id succeeds.
 type InitCluster struct {
 	ClusterID string
 	MetaEpoch uint64
 	Config    map[string]string
-	// NativeHash and SHA2Hash are the password's, as in User.
+	// NativeHash and SHA2Hash are those of both users' password, in logs from before level 8.
 	NativeHash, SHA2Hash []byte
 }
 

@@ -101,8 +101,13 @@ import (
 //   - an overwrite may read its table, and commits wait while one is committed but not visible;
 //   - an overwrite has no rows for a period that the history of a view has;
 //   - a SUM column is widened without a rewrite, and one of FLOAT may become DOUBLE;
-//   - a transaction may have DELETEs by predicate, in the same version as its rows.
+//   - a transaction may have DELETEs by predicate, in the same version as its rows;
+//   - all nodes have a cluster token and encrypt, and backends check where a login comes from.
 var FeatureLevel = 8 + uint32(len(trial))
+
+// ClosedLevel is the feature level from which no node dials without TLS, needs the empty cluster token, or redirects
+// a client that has no password without a ticket in the query.
+const ClosedLevel = 8
 
 // ForwardLevel is the feature level from which a backend takes a small direct write in one message, and knows urgent loads.
 const ForwardLevel = 7

@@ -51,8 +51,6 @@ type Config struct {
 	ClusterConfig map[string]string
 	// FeatureLevel is that of a new cluster, which has no older build to go back to; 0 is 1.
 	FeatureLevel uint32
-	// NativeHash and SHA2Hash are of the password of root and admin in a new cluster.
-	NativeHash, SHA2Hash []byte
 	// Logger is required.
 	Logger *slog.Logger
 	// InMemory keeps everything in memory, for tests.

@@ -220,7 +220,7 @@ func (n *Node) initCluster(ctx context.Context) error {
 	if id == "" { // a founder of an earlier build was stopped before this
 		id = uuid.NewString()
 	}
-	c := &meta.InitCluster{ClusterID: id, MetaEpoch: max(epoch, 1), Config: n.cfg.ClusterConfig, NativeHash: n.cfg.NativeHash, SHA2Hash: n.cfg.SHA2Hash}
+	c := &meta.InitCluster{ClusterID: id, MetaEpoch: max(epoch, 1), Config: n.cfg.ClusterConfig}
 	if _, err := n.Propose(ctx, c); err != nil {
 		return fmt.Errorf("cannot set the cluster id: %w", err)
 	}

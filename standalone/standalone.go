@@ -119,9 +119,9 @@ func Start(ctx context.Context, cfg Config) (_ *Standalone, err error) {
 	s.Ports = Ports{MySQL: tcp.Port(my), FEHTTP: tcp.Port(feHTTP), BEHTTP: tcp.Port(beHTTP), Flight: tcp.Port(flight)}
 
 	pipes := &peer.Pipes{Direct: true}
-	tokens, err := trust.OpenTokens(cfg.FE.ClusterToken.Get(), cfg.FE.FileOf("cluster_token"), cfg.Logger)
+	tokens, err := openTokens(cfg)
 	if err != nil {
-		return nil, fmt.Errorf("cluster_token_file: %w", err)
+		return nil, err
 	}
 	pool := func() *peer.Pool {
 		keys := peer.Keys{Tokens: tokens, RejectedPeers: trust.NewRejectedPeers(cfg.Logger)}
@@ -155,8 +155,28 @@ func Start(ctx context.Context, cfg Config) (_ *Standalone, err error) {
 		return nil, err
 	}
 	s.FE.Backends.SetLocal(s.BE.ID, s.BE)
+	s.FE.AwaitRootPassword(ctx)
 	s.FE.BackendStarted()
 	return s, nil
+}
+
+// openTokens returns those of the configuration, or else one that the data directory keeps. It signs tickets and certificates.
+func openTokens(cfg Config) (*trust.Tokens, error) {
+	token, path := cfg.FE.ClusterToken.Get(), cfg.FE.FileOf("cluster_token")
+	if token == "" {
+		path = filepath.Join(cfg.DataDir, "token")
+		if err := trust.CreateToken(path); err != nil {
+			return nil, fmt.Errorf("cannot write the cluster token: %w", err)
+		}
+	}
+	tokens, err := trust.OpenTokens(token, path, cfg.Logger)
+	if err == nil && !tcp.IsLoopback(cfg.Host) {
+		err = tokens.CheckSecret()
+	}
+	if err == nil && token == "" { // no request needs to read the file again
+		tokens = trust.Token(tokens.All()[0])
+	}
+	return tokens, err
 }
 
 // checkMetaDir refuses to found a new cluster beside the data of an old one.

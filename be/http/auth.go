@@ -38,6 +38,9 @@ func (s *Server) authenticate(r *http.Request, p priv.Purpose) (_ ingest.User, e
 	if name == "" {
 		return ingest.User{}, errNoLogin
 	}
+	if password == "" && r.URL.RawQuery != "" {
+		password = r.URL.Query().Get(priv.TicketParameter)
+	}
 	if route.Rebound(r, password, s.o.Host) {
 		return ingest.User{}, doriserr.New(doriserr.AccessDenied, route.ForeignName)
 	}

@@ -36,9 +36,6 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	query.Del("forward_to")
 	u := *r.URL
 	u.Scheme, u.Host, u.RawQuery = "http", to, query.Encode()
-	if r.TLS != nil {
-		u.Scheme = "https"
-	}
 	u.Path, u.RawPath = strings.TrimSuffix(u.Path, "_forward"), strings.TrimSuffix(u.RawPath, "_forward")
 	route.Pass(s.backends, w, r, &u, func(err error) {
 		s.o.Logger.Warn("cannot forward a Stream Load to another backend", "to", to, "err", err)

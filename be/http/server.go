@@ -28,8 +28,8 @@ type Options struct {
 	// whether a backend of the cluster takes HTTP at an address.
 	Forward   func() bool
 	IsBackend func(host string, port int) bool
-	// DialHTTPS connects to a backend for a load that came by HTTPS.
-	DialHTTPS route.DialFunc
+	// DialBackend connects to the backend that a load is forwarded to.
+	DialBackend route.DialFunc
 	// Health says whether the node takes loads, and whether it is stopping.
 	Health func() (ready, stopping bool)
 	// ErrorLogBytes is load_error_log_limit_bytes.
@@ -39,12 +39,13 @@ type Options struct {
 	Logger *slog.Logger
 
 	// Each of these may be nil: then its routes are Not Found.
-	ErrorLogs         *errlog.Store
-	Settings          Settings
-	Orphans           Orphans
-	Metrics, Profiles http.Handler
-	S3                http.Handler
-	Direct            *direct.Node
+	ErrorLogs *errlog.Store
+	Settings  Settings
+	Orphans   Orphans
+	// Metrics are for whoever may see the paths of disks, and NamelessMetrics for the others.
+	Metrics, NamelessMetrics, Profiles http.Handler
+	S3                                 http.Handler
+	Direct                             *direct.Node
 }
 
 // Server answers a backend's HTTP requests. The http.Server around it should have ConnContext.
@@ -58,7 +59,7 @@ type Server struct {
 
 // New makes a server.
 func New(o Options) *Server {
-	s := &Server{o: o, backends: route.NewTransport(o.DialHTTPS), mux: http.NewServeMux(), drainIdle: time.Second}
+	s := &Server{o: o, backends: route.NewTransport(o.DialBackend), mux: http.NewServeMux(), drainIdle: time.Second}
 	for _, p := range paths {
 		s.mux.HandleFunc(p.Pattern, func(w http.ResponseWriter, r *http.Request) { p.handle(s, w, r) })
 	}

@@ -3,6 +3,10 @@ package behttp
 import (
 	"net/http"
 	"strings"
+
+	"dorisgo/internal/origin"
+	"dorisgo/meta"
+	"dorisgo/meta/priv"
 )
 
 // notFound answers paths that are not ours.
@@ -45,7 +49,17 @@ func (s *Server) optional(h http.Handler, w http.ResponseWriter, r *http.Request
 	h.ServeHTTP(w, r)
 }
 
-func (s *Server) metrics(w http.ResponseWriter, r *http.Request) { s.optional(s.o.Metrics, w, r) }
+func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
+	user, err := s.authenticate(r, priv.Purpose{})
+	if err == nil && !user.Cluster {
+		err = s.o.Accounts.Authorize(r.Context(), who(r, user), priv.For("SHOW PROC"), meta.Scope{})
+	}
+	if err == nil || origin.From(r.Context()).Trusted() {
+		s.optional(s.o.Metrics, w, r)
+	} else {
+		s.optional(s.o.NamelessMetrics, w, r)
+	}
+}
 
 // s3 answers the paths below /dorisgo, whose handler checks the keys itself.
 func (s *Server) s3(w http.ResponseWriter, r *http.Request) { s.optional(s.o.S3, w, r) }

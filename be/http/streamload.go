@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/textproto"
+	"strings"
 
 	"dorisgo/be/streamload"
 	"dorisgo/doriserr"
@@ -61,6 +62,9 @@ func (s *Server) serveLoad(w http.ResponseWriter, r *http.Request, d streamload.
 		line := result.Audited()
 		line.User = user.Name
 		s.o.Audit.Load(line)
+	}
+	if rest, ok := strings.CutPrefix(result.ErrorURL, "http://"); ok && (r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https") {
+		result.ErrorURL = "https://" + rest // the log has rows
 	}
 	reply := buffer.Get(replyBytes)
 	defer reply.Release()

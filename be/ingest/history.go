@@ -52,7 +52,7 @@ func (h *History) Find(q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, er
 		return slices.DeleteFunc(h.all.list(), func(rec *bepb.StreamLoadRecord) bool { return rec.Db != q.Db }), nil
 	}
 	for _, rec := range append(h.flawed.list(), h.all.list()...) {
-		if rec.ErrorUrl == q.ErrorUrl {
+		if _, name, ok := strings.Cut(rec.ErrorUrl, "?file="); ok && strings.HasSuffix(q.ErrorUrl, "?file="+name) { // by HTTP or HTTPS
 			return h.withErrorRows(proto.CloneOf(rec))
 		}
 	}

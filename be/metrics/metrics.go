@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+	dto "github.com/prometheus/client_model/go"
 
 	"dorisgo/be/pins"
 	"dorisgo/groupcommit"
@@ -59,6 +60,25 @@ func (m *Metrics) Handler() http.Handler {
 	return promhttp.HandlerFor(m.reg, promhttp.HandlerOpts{})
 }
 
+// NamelessHandler serves them with the numbers of the disks, from 0, in place of their paths.
+func (m *Metrics) NamelessHandler() http.Handler {
+	return promhttp.HandlerFor(prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
+		numbers := map[string]string{}
+		for i, d := range m.engine.Disks() {
+			numbers[d.Path] = strconv.Itoa(i)
+		}
+		families, err := m.reg.Gather()
+		for _, family := range families {
+			for _, sample := range family.Metric {
+				if len(sample.Label) == 1 && sample.Label[0].GetName() == "path" {
+					sample.Label = []*dto.LabelPair{{Name: new("path"), Value: new(numbers[sample.Label[0].GetValue()])}}
+				}
+			}
+		}
+		return families, err
+	}), promhttp.HandlerOpts{})
+}
+
 // Committed notes a group that is committed, took after it was sealed.
 func (m *Metrics) Committed(sealed groupcommit.SealReason, took time.Duration) {
 	m.commits.WithLabelValues(string(sealed)).Inc()
@@ -69,6 +89,9 @@ func (m *Metrics) Committed(sealed groupcommit.SealReason, took time.Duration) {
 var List metric.List
 
 var (
+	// FailedLogins is registered by the node.
+	FailedLogins = List.Counter("dorisgo_be_failed_logins_total", "logins", "Logins that this backend has refused.")
+
 	diskState   = List.Gauge("doris_be_disks_state", "0 or 1", "1 while a storage root is in service, 0 after its disk failed.", "path")
 	diskTotal   = List.Gauge("doris_be_disks_total_capacity", "bytes", "Size of a storage root's disk, without the blocks that its file system reserves.", "path")
 	diskAvail   = List.Gauge("doris_be_disks_avail_capacity", "bytes", "Free space of a storage root's disk. Loads are refused below `storage_flood_stage_left_capacity_bytes`.", "path")

@@ -55,7 +55,7 @@ func (r *Resolver) Authenticate(ctx context.Context, l priv.Login, token string)
 	} else if !r.Self.Accepts(token) {
 		err = priv.ErrBadToken
 	}
-	return user, err
+	return user, cmp.Or(r.Guard.CheckTransport(ctx), err)
 }
 
 // ReportLogin is priv.Guard.Report.

@@ -1,6 +1,7 @@
 package streamload
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -10,11 +11,13 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"dorisgo/internal/route"
+	"dorisgo/internal/trust"
 )
 
 // Times in which a node that works answers at least something.
@@ -43,7 +46,8 @@ type Options struct {
 	DB, Table string
 	// Connections is how many loads run at a time; it bounds idle connections.
 	Connections int
-	// TLS is for https endpoints; nil trusts the authorities of the machine.
+	// TLS is for https endpoints; nil trusts the authorities of the machine. Without such an endpoint, requests
+	// are still encrypted wherever a server can do that (trust.Prefer).
 	TLS *tls.Config
 	// Transport is http.RoundTripper for tests; nil makes one that honours
 	// HTTP_PROXY and NO_PROXY.
@@ -78,9 +82,23 @@ func New(o Options) (*Client, error) {
 	t := o.Transport
 	if t == nil {
 		n := max(2, o.Connections)
+		dialer := dial
+		if !slices.ContainsFunc(c.bases, func(u *url.URL) bool { return u.Scheme == "https" }) {
+			dialer, o.TLS = trust.Prefer(dial), cmp.Or(o.TLS, trust.Unverified()) // the latter for redirects
+		}
+		dialTLS := func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := dial(ctx, network, address)
+			if err != nil {
+				return nil, err
+			}
+			ctx, cancel := context.WithTimeout(ctx, dialTime)
+			defer cancel()
+			return trust.Handshake(ctx, conn, address, cmp.Or(o.TLS, &tls.Config{MinVersion: tls.VersionTLS12}))
+		}
 		t = &http.Transport{
 			Proxy:                 http.ProxyFromEnvironment,
-			DialContext:           dial,
+			DialContext:           dialer,
+			DialTLSContext:        dialTLS,
 			TLSClientConfig:       o.TLS,
 			TLSHandshakeTimeout:   dialTime,
 			ExpectContinueTimeout: continueTime,
@@ -124,7 +142,7 @@ func (c *Client) Load(ctx context.Context, label string, headers map[string]stri
 // Unreachable says that no one took the request: no connection was made.
 func Unreachable(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
-	return ok && op.Op == "dial"
+	return ok && op.Op == "dial" || errors.Is(err, http.ErrSchemeMismatch)
 }
 
 // follow sends the load to a node and to those that it redirects to.

@@ -46,6 +46,7 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 	stopping := &stopWatch{abandon: abandonStop}
 	defer stopping.cancel()
 	abortOnPanic()
+	createPrivately()
 	spareProcs()
 	machine.FloorHeap()
 	c, warnings, err := loadConf(conf.DefaultBE(), src)
@@ -58,6 +59,7 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 		return err
 	}
 	defer closeLog()
+	closeToOthers(log, pathsOfBE(c)...)
 	peers, err := openPeers(peersOfBE(c), log)
 	if err != nil {
 		return err
@@ -100,6 +102,7 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 	if err := g.Belong(pool.Self().Identity().Cluster); err != nil {
 		log.Warn(err.Error())
 	}
+	peers.tasks.Go(func() { peers.finishUpgrade(peers.ctx, n.Sink.FeatureLevel, log) })
 	started()
 	fmt.Fprintf(cmd.OutOrStdout(), "ready backend_id=%d http=%d rpc=%d\n", n.ID, tcp.Port(web), tcp.Port(rpc))
 	select {

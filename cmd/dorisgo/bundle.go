@@ -222,7 +222,7 @@ func (b *bundle) listed(ctx context.Context, c *client.Conn) (all []bundleNode) 
 		b.add("frontends", nil, err)
 	}
 	for _, f := range frontends {
-		all = append(all, frontendNode(f))
+		all = append(all, frontendNode(c.Address, f))
 	}
 	backends, err := admin.Backends(ctx, c)
 	if err != nil {
@@ -235,11 +235,11 @@ func (b *bundle) listed(ctx context.Context, c *client.Conn) (all []bundleNode) 
 }
 
 func backendNode(login client.Address, b admin.Backend) bundleNode {
-	return bundleNode{"be", backendScheme(login), hostOf(b.Address), strconv.FormatInt(int64(b.HTTPPort), 10), 0}
+	return bundleNode{"be", httpScheme(login), hostOf(b.Address), strconv.FormatInt(int64(b.HTTPPort), 10), 0}
 }
 
-func frontendNode(f admin.Frontend) bundleNode {
-	return bundleNode{"fe", "http", hostOf(f.Address), strconv.FormatInt(int64(f.HTTPPort), 10), int(f.QueryPort)}
+func frontendNode(login client.Address, f admin.Frontend) bundleNode {
+	return bundleNode{"fe", httpScheme(login), hostOf(f.Address), strconv.FormatInt(int64(f.HTTPPort), 10), int(f.QueryPort)}
 }
 
 // hostOf is the host of an address, which may have no port yet.
@@ -255,14 +255,14 @@ func hostOf(addr string) string {
 func usualNodes(given []client.Address) (all []bundleNode) {
 	for _, a := range given {
 		all = append(all,
-			bundleNode{"fe", "http", a.Host, conf.DefaultFE().HTTPPort.String(), a.Port},
-			bundleNode{"be", backendScheme(a), a.Host, conf.DefaultBE().WebPort.String(), 0})
+			bundleNode{"fe", httpScheme(a), a.Host, conf.DefaultFE().HTTPPort.String(), a.Port},
+			bundleNode{"be", httpScheme(a), a.Host, conf.DefaultBE().WebPort.String(), 0})
 	}
 	return all
 }
 
-// backendScheme is https for who asks for encryption. Frontends redirect there by themselves.
-func backendScheme(a client.Address) string {
+// httpScheme is https for who demands encryption.
+func httpScheme(a client.Address) string {
 	if a.TLS != nil {
 		return "https"
 	}

@@ -146,7 +146,7 @@ func loadRole(role string, src conf.Source) (entries []conf.Entry, warnings []st
 	log := slog.New(told{slog.DiscardHandler, &warnings})
 	keys, err := peers.open(log)
 	if err == nil && role != "standalone" {
-		_, _, err = nodeHosts(peers.listen.Get(), peers.advertise.Get(), peers.networks.Get(), keys.Tokens.All()[0], log)
+		_, _, err = peers.hosts(keys.Tokens, log)
 	}
 	for _, f := range certs {
 		if f.Cert != "" {
@@ -160,13 +160,13 @@ func loadRole(role string, src conf.Source) (entries []conf.Entry, warnings []st
 	return entries, warnings, nil
 }
 
-// told collects what would be in the log.
+// told collects the warnings that would be in the log.
 type told struct {
 	slog.Handler
 	texts *[]string
 }
 
-func (told) Enabled(context.Context, slog.Level) bool { return true }
+func (told) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelWarn }
 
 func (t told) Handle(_ context.Context, r slog.Record) error {
 	*t.texts = append(*t.texts, r.Message)

@@ -40,6 +40,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	stopping := &stopWatch{abandon: abandonStop}
 	defer stopping.cancel()
 	abortOnPanic()
+	createPrivately()
 	spareProcs()
 	machine.FloorHeap()
 	c, warnings, err := loadConf(conf.DefaultFE(), src)
@@ -51,6 +52,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 		return err
 	}
 	defer closeLog()
+	closeToOthers(log, pathsOfFE(c)...)
 	peers, err := openPeers(peersOfFE(c), log)
 	if err != nil {
 		return err
@@ -100,6 +102,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	if err := g.Belong(pool.Self().Identity().Cluster); err != nil {
 		log.Warn(err.Error())
 	}
+	peers.tasks.Go(func() { peers.finishUpgrade(peers.ctx, n.FeatureLevel, log) })
 	started()
 	fmt.Fprintf(cmd.OutOrStdout(), "ready mysql=%d http=%d rpc=%d raft=%d gossip=%d\n", tcp.Port(mysqlL), tcp.Port(httpL), tcp.Port(rpcL), tcp.Port(raftL), g.Port())
 	select {

@@ -43,11 +43,14 @@ func (f *loadFlags) target(changed func(flag string) bool) (*loadTarget, error) 
 		return nil, err
 	}
 	f.secret = secret{password: password} // it is asked for once
-	tls, err := trust.Client(f.ca)
-	return &loadTarget{
+	t := &loadTarget{
 		loadFlags: f, byHost: changed("host") || changed("port") || changed("ssl"), byURL: changed("url"),
-		http: streamload.Options{TLS: tls, Endpoints: f.urls, User: f.user, Password: password},
-	}, err
+		http: streamload.Options{Endpoints: f.urls, User: f.user, Password: password},
+	}
+	if f.ca != "" {
+		t.http.TLS, err = trust.Client(f.ca)
+	}
+	return t, err
 }
 
 // findURLs gives the frontends of --host their HTTP ports.
@@ -66,6 +69,9 @@ func (t *loadTarget) findURLs(ctx context.Context) error {
 			return err
 		}
 		t.http.Endpoints = append(t.http.Endpoints, at)
+		if a.TLS != nil && a.Port == defaultMySQLPort { // with enable_https, a firewall may open only this one
+			t.http.Endpoints = append(t.http.Endpoints, "https://"+net.JoinHostPort(a.Host, defaultHTTPSPort))
+		}
 	}
 	return nil
 }
@@ -73,19 +79,13 @@ func (t *loadTarget) findURLs(ctx context.Context) error {
 // frontendURL is the HTTP address of the frontend at a MySQL address. A wrong login is an error, unless the
 // caller has one that works only over HTTP.
 func frontendURL(ctx context.Context, a client.Address, httpLogin bool) (string, error) {
-	if a.TLS != nil && a.Port != defaultMySQLPort {
-		return "", usageError{errors.New("the frontends' HTTPS port is not known: give --url https://host:port")}
-	}
-	if a.TLS != nil {
-		return "https://" + net.JoinHostPort(a.Host, defaultHTTPSPort), nil
-	}
 	port, err := httpPort(ctx, a)
 	if err != nil && a.Port == defaultMySQLPort && (httpLogin || !client.WrongLogin(err)) { // only administrators may ask
 		port = defaultHTTPPort
 	} else if err != nil {
 		return "", fmt.Errorf("cannot find the HTTP port of %s, which --url names: %w", a.Host, withCure(err))
 	}
-	return "http://" + net.JoinHostPort(a.Host, port), nil
+	return httpScheme(a) + "://" + net.JoinHostPort(a.Host, port), nil
 }
 
 func httpPort(ctx context.Context, a client.Address) (string, error) {

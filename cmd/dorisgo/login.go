@@ -36,7 +36,7 @@ func (l *login) flags(c *cobra.Command) {
 	f.StringVarP(&l.secret.password, "password", "p", "", "password; better in the environment variable DORISGO_PASSWORD")
 	f.StringVar(&l.secret.file, "password-file", "", "file whose first line is the password")
 	f.BoolVar(&l.secret.ask, "ask-password", false, "ask for the password on the terminal")
-	f.BoolVar(&l.ssl, "ssl", false, "encrypt the connection, and verify the frontend's certificate")
+	f.BoolVar(&l.ssl, "ssl", false, "demand encryption, and verify the frontend's certificate")
 	f.StringVar(&l.ca, "ssl-ca", "", "PEM file of the authorities to verify it by, in place of the machine's; implies --ssl")
 }
 

@@ -9,9 +9,11 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"dorisgo/be"
 	"dorisgo/conf"
 	"dorisgo/internal/tcp"
 	"dorisgo/internal/trust"
+	"dorisgo/raftfsm"
 	"dorisgo/rpc/peer"
 )
 
@@ -35,23 +37,27 @@ const maxFiles = 1 << 20
 // peerConf is where either role's configuration opens the ports between nodes, and how it protects them.
 type peerConf struct {
 	token, tokenFile            string
-	tls, cert, key, ca          *conf.Text
+	cert, key, ca               *conf.Text
 	listen, advertise, networks *conf.Text
+	// hasData says that the node has run before.
+	hasData bool
 }
 
 func peersOfFE(c *conf.FE) peerConf {
-	return peerConf{c.ClusterToken.Get(), c.FileOf("cluster_token"), &c.PeerTLS, &c.PeerCert, &c.PeerKey, &c.PeerCA, &c.ListenHost, &c.AdvertiseHost, &c.Priority}
+	return peerConf{c.ClusterToken.Get(), c.FileOf("cluster_token"), &c.PeerCert, &c.PeerKey, &c.PeerCA, &c.ListenHost, &c.AdvertiseHost, &c.Priority, raftfsm.Exists(c.MetaDir.Get())}
 }
 
 func peersOfBE(c *conf.BE) peerConf {
-	return peerConf{c.ClusterToken.Get(), c.FileOf("cluster_token"), &c.PeerTLS, &c.PeerCert, &c.PeerKey, &c.PeerCA, &c.ListenHost, &c.AdvertiseHost, &c.Priority}
+	cluster, _ := be.ClusterOf(c.Roots.List(";"))
+	return peerConf{c.ClusterToken.Get(), c.FileOf("cluster_token"), &c.PeerCert, &c.PeerKey, &c.PeerCA, &c.ListenHost, &c.AdvertiseHost, &c.Priority, cluster != ""}
 }
 
-// open reads the files.
+// open reads the files. Without a token in the configuration, it takes that of userTokenFile, or none while that file is missing.
 func (c peerConf) open(log *slog.Logger) (k peer.Keys, err error) {
 	k.RejectedPeers = trust.NewRejectedPeers(log)
-	k.Encrypt, k.Require = c.tls.Get() != "off", c.tls.Get() == "require"
-	if k.Tokens, err = trust.OpenTokens(c.token, c.tokenFile, log); err != nil {
+	if c.token == "" {
+		k.Tokens = trust.AwaitTokens(userTokenFile(), log)
+	} else if k.Tokens, err = trust.OpenTokens(c.token, c.tokenFile, log); err != nil {
 		return k, fmt.Errorf("cluster_token_file: %w", err)
 	}
 	if c.cert.Get() == "" {
@@ -62,26 +68,24 @@ func (c peerConf) open(log *slog.Logger) (k peer.Keys, err error) {
 	return k, err
 }
 
-// tokenLength is how many characters a token should have.
-const tokenLength = 20
-
-// nodeHosts are the host that the ports between nodes are opened on, and the one by
-// which others reach this node. Without a token whoever reaches those ports is
-// obeyed: then only this machine may.
-func nodeHosts(listen, advertise, networks, token string, log *slog.Logger) (peers, host string, err error) {
-	if token != "" {
-		if len(token) < tokenLength {
-			log.Warn("cluster_token is short: whoever records a handshake can try guesses", "characters", len(token), "recommended", tokenLength)
+// hosts are the host that the ports between nodes are opened on, and the one by which others reach this node. A node
+// that nothing tells of other machines stays on loopback, where a laptop's changing addresses do not matter. So does one without a token.
+func (c peerConf) hosts(tokens *trust.Tokens, log *slog.Logger) (listen, advertised string, err error) {
+	listen = c.listen.Get()
+	if c.token == "" && c.advertise.Get() == "" && c.networks.Get() == "" || tokens.All()[0] == "" {
+		if !tcp.IsLoopback(listen) {
+			listen = "127.0.0.1"
+			log.Info("only nodes on this machine can join: for others, set advertise_host, and give all nodes the same cluster token")
 		}
-		host, err = advertiseHost(advertise, networks)
-		return listen, host, err
+		return listen, cmp.Or(c.advertise.Get(), listen), nil
 	}
-	peers = listen
 	if !tcp.IsLoopback(listen) {
-		peers = "127.0.0.1"
-		log.Warn("the ports between nodes are open to this machine only: set cluster_token, alike on every node, to open them to others", "host", peers)
+		if err := tokens.CheckSecret(); err != nil {
+			return "", "", err
+		}
 	}
-	return peers, cmp.Or(advertise, peers), nil
+	advertised, err = advertiseHost(c.advertise.Get(), c.networks.Get())
+	return listen, advertised, err
 }
 
 // advertiseHost is the name by which others reach this node: the configured

@@ -11,31 +11,40 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"dorisgo/conf"
 	"dorisgo/internal/gossip"
+	"dorisgo/internal/trust"
 	"dorisgo/rpc/peer"
 )
 
-// TestWithoutATokenOnlyThisMachine: the ports between nodes are open to others only
-// with a token, and the log names the key. It also does if the token is too short.
-func TestWithoutATokenOnlyThisMachine(t *testing.T) {
+// TestWhoReachesThePortsBetweenNodes: other machines do only if the node is meant for them, and has a secret token.
+func TestWhoReachesThePortsBetweenNodes(t *testing.T) {
+	const long = "a-long-secret-of-your-own"
 	for _, c := range []struct {
-		listen, advertise, token string
-		peers, host              string
-		warned                   bool
+		listen, advertise string
+		// token is the key, and inUse what the node has, which may be the generated one.
+		token, inUse string
+		// peers is empty if the node must refuse to start.
+		peers, host string
 	}{
-		{"0.0.0.0", "", "", "127.0.0.1", "127.0.0.1", true},
-		{"0.0.0.0", "fe-0.example", "", "127.0.0.1", "fe-0.example", true},
-		{"::", "", "", "127.0.0.1", "127.0.0.1", true},
-		{"127.0.1.2", "", "", "127.0.1.2", "127.0.1.2", false},
-		{"localhost", "", "", "localhost", "localhost", false},
-		{"0.0.0.0", "fe-0.example", "a-long-secret-of-your-own", "0.0.0.0", "fe-0.example", false},
-		{"10.0.0.5", "fe-0.example", "a-long-secret-of-your-own", "10.0.0.5", "fe-0.example", false},
-		{"10.0.0.5", "fe-0.example", "short", "10.0.0.5", "fe-0.example", true},
+		{"0.0.0.0", "", "", long, "127.0.0.1", "127.0.0.1"},
+		{"::", "", "", long, "127.0.0.1", "127.0.0.1"},
+		{"127.0.1.2", "", "", long, "127.0.1.2", "127.0.1.2"},
+		{"localhost", "", "", long, "localhost", "localhost"},
+		{"0.0.0.0", "fe-0.example", "", long, "0.0.0.0", "fe-0.example"},
+		{"0.0.0.0", "fe-0.example", "", "", "127.0.0.1", "fe-0.example"},
+		{"0.0.0.0", "fe-0.example", long, long, "0.0.0.0", "fe-0.example"},
+		{"10.0.0.5", "fe-0.example", long, long, "10.0.0.5", "fe-0.example"},
+		{"10.0.0.5", "fe-0.example", "short", "short", "", ""},
+		{"127.0.0.1", "127.0.0.1", "short", "short", "127.0.0.1", "127.0.0.1"},
 	} {
-		var log bytes.Buffer
-		peers, host, err := nodeHosts(c.listen, c.advertise, "", c.token, slog.New(slog.NewTextHandler(&log, nil)))
-		if err != nil || peers != c.peers || host != c.host || strings.Contains(log.String(), "cluster_token") != c.warned {
-			t.Errorf("%+v: %s, %s, %v, log %q", c, peers, host, err, &log)
+		keys := conf.DefaultFE()
+		if _, err := keys.Load(conf.Source{Sets: []string{"listen_host=" + c.listen, "advertise_host=" + c.advertise, "cluster_token=" + c.token}}); err != nil {
+			t.Fatal(err)
+		}
+		peers, host, err := peersOfFE(keys).hosts(trust.Token(c.inUse), slog.New(slog.DiscardHandler))
+		if (err != nil) != (c.peers == "") || peers != c.peers || host != c.host {
+			t.Errorf("%+v: %s, %s, %v", c, peers, host, err)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"dorisgo/client"
+	"dorisgo/internal/trust"
 )
 
 // nodeHTTP asks the HTTP ports of a cluster's nodes as a user. With a login that demands
@@ -20,6 +21,9 @@ type nodeHTTP struct {
 }
 
 func newNodeHTTP(login client.Address) *nodeHTTP {
+	if login.TLS == nil {
+		return &nodeHTTP{login, &http.Transport{DialContext: trust.Prefer(new(net.Dialer).DialContext)}}
+	}
 	return &nodeHTTP{login, &http.Transport{TLSClientConfig: login.TLS}}
 }
 

@@ -185,7 +185,7 @@ func othersAreLost(ctx context.Context, c *conf.FE, o *raftfsm.Offline, hasConf 
 		asked, cancel := context.WithTimeout(ctx, 3*time.Second)
 		reply, err := other.Status(asked, &fepb.StatusRequest{ServerId: o.ServerID})
 		// Without the cluster's token, a frontend that runs looks like any other program.
-		unknown := err != nil && !hasConf && !self.HasToken() && listens(asked, addr)
+		unknown := err != nil && !hasConf && c.ClusterToken.Get() == "" && listens(asked, addr)
 		cancel()
 		switch {
 		case err == nil && reply.Member:

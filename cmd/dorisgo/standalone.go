@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/cobra"
@@ -92,6 +93,7 @@ func runStandalone(cmd *cobra.Command, f *standaloneFlags) error {
 	stopping := &stopWatch{abandon: abandonStop}
 	defer stopping.cancel()
 	abortOnPanic()
+	createPrivately()
 	spareProcs()
 	machine.FloorHeap()
 	dir, err := filepath.Abs(f.dir)
@@ -113,6 +115,7 @@ func runStandalone(cmd *cobra.Command, f *standaloneFlags) error {
 		return err
 	}
 	defer closeLog()
+	closeToOthers(log, slices.Concat(pathsOfFE(fc), pathsOfBE(bc), []string{filesDir(dir)})...)
 	auditor, closeAudit, err := openAudit(feLogKeys(fc), log)
 	if err != nil {
 		return err

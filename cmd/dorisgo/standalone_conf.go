@@ -17,7 +17,7 @@ var clusterOnlyKeys = map[string]string{
 	"meta_dir": "--data-dir", "storage_root_path": "--data-dir", "listen_host": "advertise_host",
 	"priority_networks": "", "edit_log_port": "", "rpc_port": "", "fe_gossip_port": "", "gossip_seeds": "",
 	"be_port": "", "heartbeat_service_port": "", "be_gossip_port": "", "frontends": "", "frontends_expected": "", "fe_role": "",
-	"peer_tls": "", "peer_tls_cert": "", "peer_tls_key": "", "peer_tls_ca": "", "in_stateful_set": "", "zone": "", "machine": "",
+	"peer_tls_cert": "", "peer_tls_key": "", "peer_tls_ca": "", "in_stateful_set": "", "zone": "", "machine": "",
 	"zone_service": "", "zone_cache_file": "",
 }
 

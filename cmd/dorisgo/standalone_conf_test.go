@@ -45,7 +45,7 @@ func TestPackagedConf(t *testing.T) {
 			t.Fatal(err)
 		}
 		dir := t.TempDir()
-		if err := os.WriteFile(filepath.Join(dir, "token"), []byte(strings.Repeat("x", tokenLength)), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, "token"), []byte(strings.Repeat("x", 20)), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		all := strings.NewReplacer("\n# ", "\n# ", "\n#\n", "\n", "\n#", "\n", "/etc/dorisgo", dir).Replace(string(text))

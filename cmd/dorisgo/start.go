@@ -70,25 +70,38 @@ type peers struct {
 	// listen is the host that the ports between nodes are opened on, host the one that others dial.
 	listen, host string
 	pool         *peer.Pool
+	ctx          context.Context
 	stop         context.CancelFunc
+	tasks        sync.WaitGroup
 }
 
-func openPeers(c peerConf, log *slog.Logger) (p peers, err error) {
-	if p.keys, err = c.open(log); err == nil {
-		p.listen, p.host, err = nodeHosts(c.listen.Get(), c.advertise.Get(), c.networks.Get(), p.keys.Tokens.All()[0], log)
+func openPeers(c peerConf, log *slog.Logger) (_ *peers, err error) {
+	p := &peers{}
+	if c.token == "" {
+		err = prepareUserToken(c.hasData, log)
+	}
+	if err == nil {
+		p.keys, err = c.open(log)
+	}
+	if err == nil {
+		p.listen, p.host, err = c.hosts(p.keys.Tokens, log)
 	}
 	if err != nil {
-		return p, usageError{err}
+		return nil, usageError{err}
 	}
-	ctx, stop := context.WithCancel(context.Background())
-	p.pool, p.stop = peer.NewPool(peer.NewSelfWith(p.keys), nil), stop
-	go p.pool.Self().Watch(ctx)
+	p.ctx, p.stop = context.WithCancel(context.Background())
+	p.pool = peer.NewPool(peer.NewSelfWith(p.keys), nil)
+	if c.ca.Get() != "" { // clear text would be a way around the certificates
+		p.pool.Self().RequireTLS()
+	}
+	p.tasks.Go(func() { p.pool.Self().Watch(p.ctx) })
 	return p, nil
 }
 
 func (p *peers) close() {
 	p.pool.Close()
 	p.stop()
+	p.tasks.Wait()
 }
 
 // address is where other nodes reach a listener.

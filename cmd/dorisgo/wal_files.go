@@ -82,7 +82,7 @@ func countWALs(ctx context.Context, l *login) ([]walCount, error) {
 		err := errors.New("cannot learn from any frontend how many WAL files there are")
 		for _, f := range frontends {
 			asking, cancel := context.WithTimeout(ctx, pageTime)
-			text, silent := web.get(asking, frontendNode(f), path, pageBytes)
+			text, silent := web.get(asking, frontendNode(c.Address, f), path, pageBytes)
 			cancel()
 			if silent == nil {
 				return text, nil

@@ -10,6 +10,7 @@ import (
 	"dorisgo/client"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/result"
+	"dorisgo/internal/origin"
 	"dorisgo/meta"
 )
 
@@ -123,7 +124,8 @@ func TestAnExpiredPasswordCanOnlyBeReplaced(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if code, _, _ := mysql.ErrorText(c.Decide(t.Context(), true, false)); code != 1862 || c.Decide(t.Context(), true, true) != nil {
+	local := origin.With(t.Context(), origin.Relayed(""))
+	if code, _, _ := mysql.ErrorText(c.Decide(local, true, false)); code != 1862 || c.Decide(local, true, true) != nil {
 		t.Errorf("code %d, or a client that handles expired passwords is refused", code)
 	}
 	s, err := mysql.New(w.server, mysql.Options{}).Open(t.Context(), mysql.Login{User: "loader", Remote: &net.TCPAddr{}})
@@ -161,7 +163,7 @@ func TestRootHasAWayBack(t *testing.T) {
 		w.do(t, &meta.AlterUser{Name: user, Options: []meta.UserOption{{Kind: meta.SetLocked, Value: 1}}})
 		c, _, _ := w.server.Credential(t.Context(), user, nil)
 		for _, w.limits.SkipRootLock = range []bool{false, true} {
-			if err := c.Decide(t.Context(), true, false); (err == nil) != (user == "root" && w.limits.SkipRootLock) {
+			if err := c.Decide(origin.With(t.Context(), origin.Relayed("")), true, false); (err == nil) != (user == "root" && w.limits.SkipRootLock) {
 				t.Errorf("%s with skip_root_lock_check = %t: %v", user, w.limits.SkipRootLock, err)
 			}
 		}
@@ -171,13 +173,13 @@ func TestRootHasAWayBack(t *testing.T) {
 func TestOnlyLocalRootSkipsTheCheck(t *testing.T) {
 	w, _ := start(t)
 	for _, c := range []struct {
-		user, from string
-		skips      bool
+		user           string
+		trusted, skips bool
 	}{
-		{"root", "127.0.0.1", true}, {"root", "::1", true}, {"root", "127.0.0.6", false}, {"root", "192.0.2.1", false}, {"admin", "127.0.0.1", false},
+		{"root", true, true}, {"root", false, false}, {"admin", true, false},
 	} {
 		for _, w.limits.SkipLocalAuth = range []bool{false, true} {
-			got, _, err := w.server.Credential(t.Context(), c.user, &net.TCPAddr{IP: net.ParseIP(c.from)})
+			got, _, err := w.server.Credential(origin.With(t.Context(), &origin.Client{Trusted: func() bool { return c.trusted }}), c.user, &net.TCPAddr{})
 			if err != nil || got.Unchecked != (c.skips && w.limits.SkipLocalAuth) {
 				t.Errorf("%+v with the key %t: unchecked is %t, %v", c, w.limits.SkipLocalAuth, got.Unchecked, err)
 			}

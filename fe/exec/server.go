@@ -18,6 +18,7 @@ import (
 	"dorisgo/fe/show"
 	"dorisgo/internal/audit"
 	"dorisgo/internal/autoid"
+	"dorisgo/internal/origin"
 	slots "dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -95,13 +96,13 @@ func (s *Server) Credential(ctx context.Context, user string, remote net.Addr) (
 			c, found = mysql.Credential{Native: u.NativeHash, SHA2: u.SHA2Hash}, true
 		}
 	})
-	if found && user == priv.Root && s.Limits().SkipLocalAuth && isLocalhost(remote) {
+	if found && user == priv.Root && s.Limits().SkipLocalAuth && origin.From(ctx).Trusted() {
 		s.Logger.Warn("root logs in without a password check, because skip_localhost_auth_check is set", "client", remote.String())
 		return mysql.Credential{Unchecked: true}, true, nil
 	}
 	c.Decide = func(ctx context.Context, right, handlesExpired bool) error {
 		if right && user == priv.Root && s.Limits().SkipRootLock {
-			return nil
+			return s.Guard.CheckOrigin(ctx, s.Guard.User(user))
 		}
 		_, _, err := s.Guard.LogIn(ctx, priv.Login{User: user, Proved: &right, Denied: errNotProved})
 		if errors.Is(err, errNotProved) {
@@ -113,12 +114,6 @@ func (s *Server) Credential(ctx context.Context, user string, remote net.Addr) (
 		return err
 	}
 	return c, found, nil
-}
-
-// isLocalhost leaves out the other loopback addresses, since a sidecar such as Istio's passes remote clients on from 127.0.0.6.
-func isLocalhost(remote net.Addr) bool {
-	a, ok := remote.(*net.TCPAddr)
-	return ok && (a.IP.Equal(net.IPv4(127, 0, 0, 1)) || a.IP.Equal(net.IPv6loopback))
 }
 
 // Allowance is mysql.Options.Allowance.

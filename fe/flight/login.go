@@ -16,6 +16,7 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/origin"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 )
@@ -110,11 +111,10 @@ func (s *Server) identify(ctx context.Context) (_ *caller, err error) {
 			return nil, errNoLogin
 		}
 		claimed = user
-		u, err := s.opt.Authenticate(ctx, user, password)
+		client := origin.Of(from.Addr, from.LocalAddr)
+		client.ClearText = !who.encrypted
+		u, err := s.opt.Authenticate(origin.With(ctx, client), user, password)
 		if err != nil {
-			if doriserr.Is(err, doriserr.AccessDenied) {
-				s.opt.Logger.Info("Flight SQL login refused", "user", user, "remote", who.remote.String(), "err", err)
-			}
 			return nil, err
 		}
 		who.login = loginOf(u)

@@ -7,6 +7,7 @@ import (
 	"crypto/tls"
 	"net/http"
 
+	"dorisgo/internal/origin"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
@@ -30,6 +31,11 @@ func asksForGroup(header string, p *meta.Properties) bool {
 // delegate has a follower answer a group commit load, and reports whether one has.
 func (s *Server) delegate(w http.ResponseWriter, r *http.Request, db, table string) bool {
 	if IsDelegated(r.Context()) || !s.o.Limits().ToFollowers || s.policyOf(r) == policyProxy {
+		return false
+	}
+	// The follower does not check where the client comes from, so it gets none that this could refuse.
+	var defaults origin.Rules
+	if c, from := credentials(r), origin.From(r.Context()); !defaults.AllowTransport(from) || c.Token == "" && c.Password == "" && !from.Trusted() {
 		return false
 	}
 	t := TableState{}
@@ -68,7 +74,8 @@ func Delegated(r *http.Request) *fepb.RedirectRequest {
 
 // Redirect answers a request that another frontend got.
 func Redirect(ctx context.Context, h http.Handler, q *fepb.RedirectRequest) (*fepb.RedirectReply, error) {
-	r, err := http.NewRequestWithContext(context.WithValue(ctx, delegated{}, true), q.Method, target(q.Uri), bytes.NewReader(q.Body))
+	ctx = origin.With(context.WithValue(ctx, delegated{}, true), origin.Relayed(q.RemoteAddr))
+	r, err := http.NewRequestWithContext(ctx, q.Method, target(q.Uri), bytes.NewReader(q.Body))
 	if err != nil {
 		return nil, err
 	}

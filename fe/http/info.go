@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/origin"
+	"dorisgo/meta"
 	"dorisgo/meta/priv"
 )
 
@@ -27,7 +29,31 @@ func (s *Server) optional(h http.Handler, w http.ResponseWriter, r *http.Request
 	h.ServeHTTP(w, r)
 }
 
-func (s *Server) metrics(w http.ResponseWriter, r *http.Request) { s.optional(s.o.Metrics, w, r) }
+func (s *Server) metrics(w http.ResponseWriter, r *http.Request) {
+	user, err := s.login(r)
+	if err == nil && user != "" {
+		err = s.o.Frontend.Authorize(r.Context(), priv.Who{User: user}, priv.For("SHOW PROC"), meta.Scope{})
+	}
+	if err == nil || origin.From(r.Context()).Trusted() {
+		s.optional(s.o.Metrics, w, r)
+	} else {
+		s.optional(s.o.NamelessMetrics, w, r)
+	}
+}
+
+func (s *Server) authority(w http.ResponseWriter, r *http.Request) {
+	if s.o.Authority == nil {
+		s.notFound(w, r)
+		return
+	}
+	text, err := s.o.Authority()
+	if err != nil {
+		fail(w, err)
+		return
+	}
+	w.Header().Set("Content-Type", "application/x-pem-file")
+	_, _ = w.Write(text) // the client may have gone
+}
 
 func (s *Server) profiles(w http.ResponseWriter, r *http.Request) { s.optional(s.o.Profiles, w, r) }
 

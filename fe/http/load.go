@@ -98,10 +98,11 @@ func (s *Server) redirectTo(w http.ResponseWriter, r *http.Request, db, table st
 // frontend does in its place.
 func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, user string, to Endpoint, uri string, p priv.Purpose) {
 	if s.policyOf(r) != policyProxy || IsDelegated(r.Context()) {
-		redirect(w, r, schemeOf(r), s.ticket(r, user, p), to, uri)
+		login, uri := s.withTicket(r, user, uri, p)
+		redirect(w, r, schemeOf(r), login, to, uri)
 		return
 	}
-	u, err := url.Parse(schemeOf(r) + "://" + to.String() + uri)
+	u, err := url.Parse("http://" + to.String() + uri)
 	if err != nil {
 		failed(w, err.Error())
 		return

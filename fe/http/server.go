@@ -21,13 +21,14 @@ type Options struct {
 	NoSQL string
 	// Host is the name that this frontend advertises.
 	Host string
-	// HTTPSPort is where clients come in by TLS; 0 is nowhere. Others are then sent there,
-	// unless they ask for what everybody may know.
+	// HTTPSPort, unless it is 0, is where clients of plain HTTP are sent, unless they ask for what everybody may know.
 	HTTPSPort int
-	// DialHTTPS connects to a backend for a load that came by HTTPS.
-	DialHTTPS route.DialFunc
-	// Metrics answers GET /metrics; nil is Not Found.
-	Metrics http.Handler
+	// Authority is what GET /api/ca.pem answers; nil is Not Found.
+	Authority func() ([]byte, error)
+	// DialBackend connects to the backend that a load is passed on to.
+	DialBackend route.DialFunc
+	// Metrics answers GET /metrics for whoever may see all names, and NamelessMetrics for the others; nil is Not Found.
+	Metrics, NamelessMetrics http.Handler
 	// Profiles answers GET /debug/pprof/; nil is Not Found.
 	Profiles http.Handler
 	// Page answers GET / and the paths below /ui/; nil is Not Found.
@@ -81,7 +82,7 @@ func New(o Options) *Server {
 	if o.Limits == nil {
 		o.Limits = DefaultLimits
 	}
-	s := &Server{o: o, transport: route.NewTransport(o.DialHTTPS)}
+	s := &Server{o: o, transport: route.NewTransport(o.DialBackend)}
 	s.mux = s.routes()
 	return s
 }

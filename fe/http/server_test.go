@@ -20,6 +20,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/reload"
+	"dorisgo/internal/httpport"
 	"dorisgo/internal/route/routetest"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -190,8 +191,9 @@ func start(t *testing.T, f *fakeFrontend, drain int64) string {
 		return l
 	}, Logger: slog.New(slog.NewTextHandler(&f.log, &slog.HandlerOptions{Level: slog.LevelDebug}))})
 	done := make(chan error, 1)
-	web := &http.Server{Handler: s, ReadTimeout: time.Minute, ErrorLog: slog.NewLogLogger(s.o.Logger.Handler(), slog.LevelDebug)}
-	go func() { done <- web.Serve(ln) }()
+	web := httpport.NewServer(context.Background(), s, nil, s.o.Logger)
+	web.ReadTimeout = time.Minute
+	go func() { done <- web.Serve(&httpport.Port{Listener: ln}) }()
 	t.Cleanup(func() {
 		web.Close()
 		if err := <-done; !errors.Is(err, http.ErrServerClosed) {

@@ -37,13 +37,20 @@ func (c *Catalog) login(r *http.Request) (*meta.User, error) {
 		return c.byPassword(r, name, password)
 	}
 	if scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") {
-		return c.byToken(strings.TrimSpace(token))
+		return c.byToken(r, strings.TrimSpace(token))
 	}
 	return nil, notAuthorized.because("the request has no login: set the catalog's credential to user:password")
 }
 
-func (c *Catalog) byToken(token string) (*meta.User, error) {
-	return holderOf(token, c.cfg.Secrets(), c.cfg.Catalog.Snapshot())
+func (c *Catalog) byToken(r *http.Request, token string) (*meta.User, error) {
+	u, err := holderOf(token, c.cfg.Secrets(), c.cfg.Catalog.Snapshot())
+	if err != nil {
+		return nil, err
+	}
+	if err := c.cfg.Guard.CheckOrigin(r.Context(), u); err != nil {
+		return nil, notAuthorized.because("%s", err)
+	}
+	return u, nil
 }
 
 // errWrongLogin does not repeat the name, which is the password of a client that has left out the user.
@@ -141,5 +148,5 @@ func (c *Catalog) subject(r *http.Request) (*meta.User, error) {
 	if _, _, basic := r.BasicAuth(); basic {
 		return c.client(r)
 	}
-	return c.byToken(r.PostForm.Get("subject_token"))
+	return c.byToken(r, r.PostForm.Get("subject_token"))
 }

@@ -19,6 +19,7 @@ import (
 	"dorisgo/fe/access"
 	"dorisgo/fe/dispatch"
 	"dorisgo/internal/audit"
+	"dorisgo/internal/origin"
 	"dorisgo/internal/s3serve"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -197,7 +198,7 @@ func (w *world) RenewFiles(_ context.Context, user string, table int64, moment u
 
 // ask sends a request as a user, or without a login for "-". headers are names and values.
 func ask(c *Catalog, user, method, path, body string, headers ...string) *httptest.ResponseRecorder {
-	r := httptest.NewRequest(method, root+path, strings.NewReader(body))
+	r := httptest.NewRequestWithContext(origin.With(context.Background(), origin.Relayed("192.0.2.1:1234")), method, root+path, strings.NewReader(body))
 	if user != "-" {
 		r.SetBasicAuth(user, passwords[user])
 	}

@@ -5,10 +5,15 @@ import (
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
+	"crypto/tls"
 	"errors"
+	"fmt"
 	"net"
+	"slices"
 
 	proto "github.com/go-mysql-org/go-mysql/mysql"
+
+	"dorisgo/internal/origin"
 )
 
 // authenticate checks that the client is who it says. fresh asks the client to
@@ -19,6 +24,7 @@ import (
 // get the server's own. Only a user whose hash for caching_sha2_password is not known is asked
 // for the native one, or for the password itself if TLS hides it.
 func (c *conn) authenticate(ctx context.Context, r *login, fresh bool) error {
+	ctx = origin.With(ctx, c.origin)
 	cred, found, err := c.server.handler.Credential(ctx, r.user, c.w.conn.RemoteAddr())
 	if closed, ok := errors.AsType[*Closed](err); ok && r.attrs["wants_nodes"] == "1" {
 		cred, err = closed.ForNodes(), nil
@@ -64,12 +70,30 @@ func (c *conn) authenticate(ctx context.Context, r *login, fresh bool) error {
 	case !proved || !found:
 		return accessDenied(r.user, hostOf(c.w.conn.RemoteAddr()), !noPassword(auth))
 	}
+	if plugin == proto.AUTH_NATIVE_PASSWORD && len(cred.Native) > 0 {
+		r.certificateProof = c.proveCertificate(cred.Native)
+	}
 	if !inFull && plugin == proto.AUTH_CACHING_SHA2_PASSWORD && !noPassword(auth) {
 		c.w.begin()
 		c.w.out = append(c.w.out, 0x01, proto.CACHE_SHA2_FAST_AUTH)
 		return c.w.end()
 	}
 	return nil
+}
+
+// proveCertificate binds a certificate that the cluster has made to the password's hash, as MariaDB does from 11.4 on.
+// Its clients verify certificates by default, and take this in place of an authority.
+func (c *conn) proveCertificate(native []byte) []byte {
+	secure, ok := c.w.conn.(*secured)
+	if !ok || c.server.opt.TLS.GetCertificate == nil {
+		return nil
+	}
+	shown, err := c.server.opt.TLS.GetCertificate(&tls.ClientHelloInfo{ServerName: secure.ConnectionState().ServerName, Conn: c.nc})
+	if err != nil {
+		return nil
+	}
+	fingerprint := sha256.Sum256(shown.Certificate[0])
+	return fmt.Appendf(nil, "\x01%X", sha256.Sum256(slices.Concat(native, c.salt[:], fingerprint[:])))
 }
 
 // switchPlugin asks the client to prove itself by plugin with a new salt.

@@ -14,6 +14,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/result"
+	"dorisgo/internal/origin"
 )
 
 // conn is one client. The goroutine that runs it owns everything but what mu
@@ -56,7 +57,8 @@ type conn struct {
 	remote string
 
 	// nc is the connection that was accepted, below TLS; nil for a Local session.
-	nc net.Conn
+	nc     net.Conn
+	origin *origin.Client
 
 	mu      sync.Mutex
 	cancel  context.CancelFunc

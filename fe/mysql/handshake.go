@@ -7,6 +7,8 @@ import (
 	"time"
 
 	proto "github.com/go-mysql-org/go-mysql/mysql"
+
+	"dorisgo/fe/result"
 )
 
 const (
@@ -27,7 +29,7 @@ const serverCaps = proto.CLIENT_LONG_PASSWORD | proto.CLIENT_FOUND_ROWS | proto.
 // greet writes the first packet of a connection.
 func (c *conn) greet() error {
 	c.newSalt()
-	caps := c.server.caps()
+	caps := c.serverCaps()
 	c.w.begin()
 	b := append(c.w.out, 10)
 	b = append(append(b, c.server.opt.Version()...), 0)
@@ -63,6 +65,8 @@ type login struct {
 	plugin   string
 	auth     []byte
 	attrs    map[string]string
+	// certificateProof is for the packet that accepts the login.
+	certificateProof []byte
 }
 
 // handshake takes a client from the greeting to its session.
@@ -76,7 +80,7 @@ func (c *conn) handshake(ctx context.Context) (err error) {
 	if err != nil {
 		return c.finalError(err)
 	}
-	c.caps, c.charset, c.attrs = r.caps&c.server.caps(), r.charset, r.attrs
+	c.caps, c.charset, c.attrs = r.caps&c.serverCaps(), r.charset, r.attrs
 	if err := c.authenticate(ctx, r, false); err != nil {
 		return c.finalError(err)
 	}
@@ -90,7 +94,8 @@ func (c *conn) handshake(ctx context.Context) (err error) {
 	if err := c.session.SetUser(ctx, r.user, r.db); err != nil {
 		return c.finalError(err)
 	}
-	if err := c.writeOK(); err != nil {
+	appendOK(c, 0x00, result.OK{Info: r.certificateProof}, c.status(false))
+	if err := c.w.end(); err != nil {
 		return err
 	}
 	return c.w.flush()

@@ -20,6 +20,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/audit"
+	"dorisgo/internal/origin"
 	"dorisgo/internal/retry"
 )
 
@@ -38,6 +39,8 @@ type Options struct {
 	Number func() uint8
 	// TLS, if set, lets clients ask for an encrypted connection.
 	TLS *tls.Config
+	// PlainLoopback does not offer it to clients on a loopback address, since most take it whenever they can.
+	PlainLoopback bool
 	// RequireTLS refuses the others, asked at each connection. Default: no one is.
 	RequireTLS func() bool
 	// MaxConnections is how many connections may be logged in, asked at each new
@@ -120,8 +123,9 @@ func New(h Handler, opt Options) *Server {
 	return s
 }
 
-func (s *Server) caps() uint32 {
-	if s.opt.TLS != nil {
+// serverCaps are those that the client is offered.
+func (c *conn) serverCaps() uint32 {
+	if o := &c.server.opt; o.TLS != nil && !(o.PlainLoopback && c.origin.Addr.IsLoopback()) {
 		return serverCaps | proto.CLIENT_SSL
 	}
 	return serverCaps
@@ -192,7 +196,7 @@ func (s *Server) newConn(nc net.Conn) *conn {
 	c := &conn{
 		server: s, w: newWire(nc, &s.budget, s.opt.HandshakeTimeout, s.opt.HandshakeTimeout),
 		stmts: make(map[uint32]*prepared), active: now, nc: nc, remote: nc.RemoteAddr().String(),
-		doing: proto.COM_CONNECT, since: now,
+		origin: origin.Of(nc.RemoteAddr(), nc.LocalAddr()), doing: proto.COM_CONNECT, since: now,
 	}
 	c.rw.c = c
 	c.ctx, c.cancel = context.WithCancel(s.ctx)

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"strings"
@@ -70,7 +71,7 @@ func (p *Page) bearer(r *http.Request) (_ string, err error) {
 	if !valid {
 		return "", errLoggedOut
 	}
-	return user, priv.CheckAccount(a.User)
+	return user, cmp.Or(p.cfg.Guard.CheckOrigin(r.Context(), a.User), priv.CheckAccount(a.User))
 }
 
 func (p *Page) logIn(w http.ResponseWriter, r *http.Request) (err error) {
@@ -92,10 +93,10 @@ func (p *Page) logIn(w http.ResponseWriter, r *http.Request) (err error) {
 	} else if a.User == nil || !p.cfg.Outage.LogIn(r.Context(), login) {
 		err = a.closed
 	}
-	p.cfg.Logger.Info("login to the web page", "user", q.User, "remote", r.RemoteAddr, "accepted", err == nil)
 	if err != nil {
 		return err
 	}
+	p.cfg.Logger.Info("login to the web page", "user", q.User, "remote", r.RemoteAddr)
 	writeJSON(w, map[string]string{"user": a.Name, "ticket": p.ticket(a, time.Now().Add(ticketLifetime).Unix())})
 	return nil
 }

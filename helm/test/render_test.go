@@ -89,7 +89,7 @@ var matrix = map[string]struct {
 	"secrets of the user":  {db, `{auth: {existingSecret: mine}, tls: {enabled: true, existingSecret: certificate}}`},
 	"passwords":            {db, `{auth: {rootPassword: "a: #b", clusterToken: "0123456789 0123456789"}}`},
 	"several disks":        {db, `{be: {disks: [{size: 1Ti, storageClass: fast}, {size: 1Ti}, {size: 500Gi}]}}`},
-	"any key":              {db, `{fe: {config: {qe_max_connection: 5000, default_replication_num: 2, peer_tls: "off"}}, be: {config: {mem_limit: "80%", load_spool_limit: 107374182400, group_commit_wal_sync: true}}}`},
+	"any key":              {db, `{fe: {config: {qe_max_connection: 5000, default_replication_num: 2, enable_ssl: "false"}}, be: {config: {mem_limit: "80%", load_spool_limit: 107374182400, group_commit_wal_sync: true}}}`},
 	"monitoring":           {db, `{monitoring: {prometheusOperator: true, dashboard: true, labels: {release: prometheus}}}`},
 	"clients from outside": {db, `{fe: {service: {type: LoadBalancer, annotations: {a/b: c}}}, be: {service: {type: NodePort}}, networkPolicy: {clients: [{ipBlock: {cidr: 10.0.0.0/8}}]}}`},
 	"a command":            {db, `{command: {node: be-2, args: [wal, inspect, /disks/0/storage/wal/x]}, be: {disks: [{size: 1Gi}, {size: 1Gi}]}}`},

@@ -1,4 +1,4 @@
-// Package forward connects a node to the backend that it forwards an HTTPS load to.
+// Package forward connects a node to the backend that it forwards a load to.
 package forward
 
 import (
@@ -8,13 +8,12 @@ import (
 	"strconv"
 
 	"dorisgo/internal/route"
-	"dorisgo/internal/trust"
 	"dorisgo/meta"
 	"dorisgo/rpc/peer"
 )
 
-// HTTPSDialer returns how to reach the backend whose clients use an address. own is what this node shows to clients.
-func HTTPSDialer(p *peer.Pool, own *trust.Certs, backends func() []*meta.Backend) route.DialFunc {
+// Dialer returns how to reach the backend whose clients use an address.
+func Dialer(p *peer.Pool, backends func() []*meta.Backend) route.DialFunc {
 	return func(ctx context.Context, _, public string) (net.Conn, error) {
 		var to peer.Node
 		for _, b := range backends() {
@@ -25,6 +24,6 @@ func HTTPSDialer(p *peer.Pool, own *trust.Certs, backends func() []*meta.Backend
 		if to.Addr == "" {
 			return nil, fmt.Errorf("%s is no backend of this cluster", public)
 		}
-		return p.DialHTTPS(ctx, to, public, own)
+		return p.DialRelay(ctx, to, public)
 	}
 }

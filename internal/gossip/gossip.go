@@ -70,7 +70,7 @@ type Gossip struct {
 	list   *memberlist.Memberlist
 	said   *said
 	tokens *trust.Tokens
-	// ring has the keys of tokens, nil if there are none.
+	// ring has the keys of tokens.
 	ring   *memberlist.Keyring
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
@@ -104,12 +104,9 @@ func Start(cfg Config) (*Gossip, error) {
 	// Without it a rejected peer's connection is closed and not answered by an error.
 	mc.Label = "dorisgo"
 	mc.Delegate = s
-	if keys := keysOf(cfg.Tokens); keys != nil {
-		ring, err := memberlist.NewKeyring(keys, keys[0])
-		if err != nil {
-			return nil, fmt.Errorf("cannot encrypt gossip: %w", err)
-		}
-		mc.Keyring = ring
+	mc.Keyring = &memberlist.Keyring{}
+	if err := renewKeys(mc.Keyring, cfg.Tokens); err != nil {
+		return nil, fmt.Errorf("cannot encrypt gossip: %w", err)
 	}
 	list, err := memberlist.Create(mc)
 	if err != nil {
@@ -158,20 +155,20 @@ func keysOf(t *trust.Tokens) (keys [][]byte) {
 }
 
 // renewKeys makes the keys those of the tokens that the cluster has now.
-func (g *Gossip) renewKeys() error {
-	if g.ring == nil {
+func renewKeys(ring *memberlist.Keyring, tokens *trust.Tokens) error {
+	keys := keysOf(tokens)
+	if len(keys) == 0 {
 		return nil
 	}
-	keys := keysOf(g.tokens)
 	var errs []error
 	for _, k := range keys {
-		errs = append(errs, g.ring.AddKey(k))
+		errs = append(errs, ring.AddKey(k))
 	}
-	errs = append(errs, g.ring.UseKey(keys[0]))
+	errs = append(errs, ring.UseKey(keys[0]))
 	// From the end, where the ring moves none of the keys that packets are just read by.
-	for _, k := range slices.Backward(slices.Clone(g.ring.GetKeys())) {
+	for _, k := range slices.Backward(slices.Clone(ring.GetKeys())) {
 		if !slices.ContainsFunc(keys, func(now []byte) bool { return bytes.Equal(now, k) }) {
-			errs = append(errs, g.ring.RemoveKey(k))
+			errs = append(errs, ring.RemoveKey(k))
 		}
 	}
 	return errors.Join(errs...)
@@ -180,7 +177,7 @@ func (g *Gossip) renewKeys() error {
 // keepJoined joins seeds while one of them is not a member, with the keys of now.
 func (g *Gossip) keepJoined(ctx context.Context, seeds []string, every time.Duration, log *slog.Logger) {
 	for b := (retry.Backoff{Min: 100 * time.Millisecond, Max: every}); ctx.Err() == nil; b.Wait(ctx) {
-		if err := g.renewKeys(); err != nil {
+		if err := renewKeys(g.ring, g.tokens); err != nil {
 			log.Warn("gossip cannot change its keys", "err", err)
 		}
 		g.join(ctx, g.missing(ctx, seeds), log)

@@ -155,7 +155,7 @@ func TestKeysChange(t *testing.T) {
 			file string
 		}{{a, aFile}, {b, bFile}} {
 			write(n.file, text)
-			if err := n.g.renewKeys(); err != nil {
+			if err := renewKeys(n.g.ring, n.g.tokens); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := b.list.Join([]string{seed}); err != nil {

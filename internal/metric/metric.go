@@ -70,6 +70,11 @@ func (m *Metric) CounterVec() *prometheus.CounterVec {
 	return prometheus.NewCounterVec(prometheus.CounterOpts(m.opts()), m.Labels)
 }
 
+// CounterFunc is a counter to register that asks for its value.
+func (m *Metric) CounterFunc(value func() uint64) prometheus.CounterFunc {
+	return prometheus.NewCounterFunc(prometheus.CounterOpts(m.opts()), func() float64 { return float64(value()) })
+}
+
 // GaugeVec is a gauge to register and set.
 func (m *Metric) GaugeVec() *prometheus.GaugeVec {
 	return prometheus.NewGaugeVec(prometheus.GaugeOpts(m.opts()), m.Labels)

@@ -12,10 +12,10 @@ import (
 type DialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
 // NewTransport returns how a node reaches backends: never by the proxy that HTTP_PROXY names.
-func NewTransport(dialHTTPS DialFunc) *http.Transport {
+func NewTransport(dial DialFunc) *http.Transport {
 	t := http.DefaultTransport.(*http.Transport).Clone()
 	t.Proxy, t.MaxIdleConnsPerHost = nil, 100
-	t.DialTLSContext = dialHTTPS
+	t.DialContext = dial
 	return t
 }
 

@@ -39,8 +39,8 @@ type certs struct {
 	server, peer *tls.Config
 	// authorities are nil if any certificate will do.
 	authorities *x509.CertPool
-	// leaf is the own certificate, and previous the one that leaf has replaced, or nil.
-	leaf, previous *x509.Certificate
+	// leaf is the own certificate.
+	leaf *x509.Certificate
 }
 
 // expiresSoon is how long before the end of a certificate the log warns of it, once a day.
@@ -49,7 +49,6 @@ const expiresSoon = 14 * 24 * time.Hour
 // Open reads certificates from files, which may change later.
 func Open(f Files, log *slog.Logger) (*Certs, error) {
 	var told atomic.Int64 // the day of the last warning
-	var latest *x509.Certificate
 	files, err := follow("certificates", log, []string{f.Cert, f.Key, f.CA}, func(b [][]byte) (*certs, error) {
 		var authorities *x509.CertPool
 		own, err := readPair(b[0], b[1], f.CertPassword)
@@ -62,8 +61,7 @@ func Open(f Files, log *slog.Logger) (*Certs, error) {
 			}
 		}
 		c := newCerts(own, authorities)
-		c.leaf, c.previous = own.Leaf, latest
-		latest = own.Leaf
+		c.leaf = own.Leaf
 		return c, nil
 	})
 	if err != nil {
@@ -123,11 +121,7 @@ func (c *certs) verify(chain []*x509.Certificate, at time.Time) error {
 	if len(chain) == 0 {
 		return errors.New("there is no certificate")
 	}
-	return verifyChain(chain, x509.VerifyOptions{Roots: c.authorities, CurrentTime: at, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
-}
-
-func verifyChain(chain []*x509.Certificate, o x509.VerifyOptions) error {
-	o.Intermediates = x509.NewCertPool()
+	o := x509.VerifyOptions{Roots: c.authorities, Intermediates: x509.NewCertPool(), CurrentTime: at, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}
 	for _, between := range chain[1:] {
 		o.Intermediates.AddCert(between)
 	}

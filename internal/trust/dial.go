@@ -8,6 +8,9 @@ import (
 	"net"
 	"os"
 	"sync"
+	"time"
+
+	"dorisgo/internal/tcp"
 )
 
 // machine caches the result of machineAuthorities, and the contents of SSL_CERT_FILE that went into it.
@@ -48,18 +51,27 @@ func Handshake(ctx context.Context, conn net.Conn, address string, config *tls.C
 	return secure, nil
 }
 
-// Sibling is the configuration of a connection to another node's port for clients. That node's certificate must be valid
-// for host, or else be c's own, whatever names it has. c's previous one also counts, since a renewal reaches nodes one by one.
-func (c *Certs) Sibling(host string) *tls.Config {
-	return &tls.Config{
-		MinVersion:         tls.VersionTLS12,
-		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection does it
-		VerifyConnection: func(s tls.ConnectionState) error {
-			own, shown := c.get(), s.PeerCertificates[0]
-			if shown.Equal(own.leaf) || shown.Equal(own.previous) {
-				return nil
-			}
-			return verifyChain(s.PeerCertificates, x509.VerifyOptions{Roots: machineAuthorities(), DNSName: host})
-		},
+// Prefer wraps a dialer for plain HTTP, so that it encrypts wherever the server can: an older node, a proxy or a load
+// balancer may not. That stops listeners, but not somebody in the middle. Loopback stays unencrypted.
+func Prefer(dial func(ctx context.Context, network, address string) (net.Conn, error)) func(ctx context.Context, network, address string) (net.Conn, error) {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if host, _, _ := net.SplitHostPort(address); err != nil || tcp.IsLoopback(host) {
+			return conn, err
+		}
+		handshake, cancel := context.WithTimeout(ctx, preferTime)
+		defer cancel()
+		if secure, err := Handshake(handshake, conn, address, Unverified()); err == nil {
+			return secure, nil
+		}
+		return dial(ctx, network, address)
 	}
+}
+
+// preferTime is how long Prefer waits for a handshake.
+const preferTime = 5 * time.Second
+
+// Unverified is the configuration of a client that was given no authority to verify its server by.
+func Unverified() *tls.Config {
+	return &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: true} //nolint:gosec // the alternative is clear text
 }

@@ -2,8 +2,8 @@
 // for TLS, and the tokens of the cluster. Both may live in files, which can change
 // while the process runs.
 //
-// Start with Certs, the one way to a TLS configuration: Server is for ports of
-// clients, Peer for connections between nodes.
+// Start with Authority.Server, for the ports of clients, and Certs.Peer, for
+// connections between nodes.
 //
 // # Invariants
 //

@@ -5,11 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/origin"
 	"dorisgo/meta"
 )
 
@@ -106,6 +109,19 @@ type Guard struct {
 	CatchUp func(context.Context) error
 	// TicketKeys is nil on a node that takes no tickets.
 	TicketKeys func() [][]byte
+	// Rules say who may log in without a password, or send one unencrypted.
+	Rules origin.Rules
+	// Upgrading, unless it is nil, reports that a frontend may be of a release whose redirects lack the ticket that
+	// a client without a password needs.
+	Upgrading func() bool
+	// Logger may be nil.
+	Logger *slog.Logger
+	// Failures counts the refused logins.
+	Failures atomic.Uint64
+
+	throttle throttle
+	// warned is the minute in which the log last told of failures.
+	warned atomic.Int64
 
 	mu      sync.Mutex
 	tallies map[string]*tally
@@ -146,14 +162,34 @@ func (g *Guard) Account(l Login) (string, *meta.User) {
 	return name, g.User(name)
 }
 
-// LogIn checks and counts a login. It returns the results of Account, even with an error. The caller must go on under that name.
+// LogIn checks and counts a login of the client that ctx has (origin.With). It returns the results of Account, even
+// with an error. The caller must go on under that name.
 func (g *Guard) LogIn(ctx context.Context, l Login) (string, *meta.User, error) {
+	if err := g.CheckTransport(ctx); err != nil {
+		g.Failures.Add(1)
+		name, u := g.Account(l)
+		return name, u, err
+	}
+	name, u, err := g.logIn(ctx, l)
+	from := origin.From(ctx).Addr
+	delay := g.throttle.note(from, name, err == nil)
+	if err != nil {
+		failures, minute := g.Failures.Add(1), time.Now().Unix()/60
+		if delay > 0 && g.Logger != nil && g.warned.Swap(minute) != minute {
+			g.Logger.Warn("an address keeps failing to log in, and is slowed down (logged once a minute)", "remote", from, "failed_logins", failures)
+		}
+	}
+	time.Sleep(delay) // ctx would let a client cut it short, by closing its half of the connection
+	return name, u, err
+}
+
+func (g *Guard) logIn(ctx context.Context, l Login) (string, *meta.User, error) {
 	name, u := g.Account(l)
-	right, err := g.check(l, name, u)
+	right, err := g.check(ctx, l, name, u)
 	// Only the last answer counts as a login: an old copy of the catalog may lack a new password, or an unlock.
 	if caughtUp := err != nil && g.CatchUp != nil && g.CatchUp(ctx) == nil; caughtUp {
 		name, u = g.Account(l)
-		right, err = g.check(l, name, u)
+		right, err = g.check(ctx, l, name, u)
 	}
 	if byTicket := !right && g.TicketKeys != nil && (err == nil || LooksLikeTicket(l.Password)); byTicket {
 		return name, u, err
@@ -162,24 +198,26 @@ func (g *Guard) LogIn(ctx context.Context, l Login) (string, *meta.User, error) 
 }
 
 // check returns nil if a login opens the account of u. right says that the login has the password, and not a ticket.
-func (g *Guard) check(l Login, name string, u *meta.User) (right bool, err error) {
+func (g *Guard) check(ctx context.Context, l Login, name string, u *meta.User) (right bool, err error) {
 	if l.Proved != nil {
 		right = *l.Proved && u != nil
 	} else {
 		right = CheckPassword(u, l.Password)
 	}
-	valid := right
-	if !right && g.TicketKeys != nil {
-		valid, err = CheckTicket(g.TicketKeys(), u, l.Purpose, l.Password, time.Now())
+	if right {
+		return true, cmp.Or(g.CheckOrigin(ctx, u), CheckAccount(u))
 	}
-	if valid {
-		return right, CheckAccount(u)
+	if g.TicketKeys != nil {
+		var valid bool
+		if valid, err = CheckTicket(g.TicketKeys(), u, l.Purpose, l.Password, time.Now()); valid {
+			return false, CheckAccount(u)
+		}
 	}
 	using := "YES"
 	if l.Password == "" {
 		using = "NO"
 	}
-	return false, cmp.Or[error](err, l.Denied, doriserr.New(doriserr.AccessDenied, "Access denied for user '%s' (using password: %s)", name, using))
+	return false, cmp.Or[error](err, l.Denied, doriserr.New(doriserr.AccessDenied, "Access denied for user '%.128s' (using password: %s)", name, using))
 }
 
 // decide takes note of a login whose password is right or not, and returns the error of a lock.

@@ -220,7 +220,8 @@ var rules = []Rule{
 	{"FE GET /api/show_proc", cluster, []Privilege{Admin, Node}},
 	{"FE /prometheus/{db}/api/v1/{path...}", login, nil}, // and SELECT on the tables that it reads
 	{"FE /iceberg/", login, nil},                         // and SELECT on the tables that it lists and loads
-	{"FE GET /metrics", open, nil},
+	{"FE GET /metrics", open, nil},                       // and what SHOW PROC needs, to see names
+	{"FE GET /api/ca.pem", open, nil},
 	{"FE /dorisgo/", table, []Privilege{Select}}, // of the user whose key has signed
 	{"FE /dorisgo", table, []Privilege{Select}},
 	{"FE GET /debug/pprof/", cluster, []Privilege{Admin}},

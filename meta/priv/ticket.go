@@ -18,6 +18,10 @@ const TicketLifetime = 10 * time.Minute
 
 const ticketPrefix = "ticket-"
 
+// TicketParameter has the ticket in the query of a redirect for an account without a password. Clients such as curl
+// send their own login again, which the backend would refuse.
+const TicketParameter = "ticket"
+
 // Purpose is the one thing that a ticket is good for. No ticket is good for the zero Purpose.
 type Purpose struct {
 	db, table string

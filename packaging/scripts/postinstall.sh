@@ -12,5 +12,9 @@ getent passwd dorisgo >/dev/null ||
   useradd --system --gid dorisgo --home-dir /var/lib/dorisgo --shell /usr/sbin/nologin dorisgo
 # The package does not own this directory, so that no removal touches it.
 [ -e /var/lib/dorisgo ] || install -d -o dorisgo -g dorisgo -m 750 /var/lib/dorisgo
+# They may get passwords.
+for file in /etc/dorisgo/fe.conf /etc/dorisgo/be.conf /etc/dorisgo/standalone.conf; do
+  [ ! -f $file ] || { chgrp dorisgo $file && chmod g+r,o= $file; }
+done
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || true
 echo "$next"

@@ -166,7 +166,7 @@ func TestNobodyDialsForNothing(t *testing.T) {
 }
 
 func BenchmarkCalls(b *testing.B) {
-	for name, keys := range map[string]Keys{"plain": {}, "TLS": {Certs: selfMade(b), Encrypt: true}} {
+	for name, keys := range map[string]Keys{"plain": {}, "TLS": {Certs: selfMade(b)}} {
 		b.Run(name, func(b *testing.B) { benchmarkCalls(b, with(keys)) })
 	}
 }

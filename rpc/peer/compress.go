@@ -26,8 +26,8 @@ const (
 
 // compressionFor is the acceptor's choice. Releases up to 0.6.0 name no zone, and ignore the dialer's.
 func (h *hello) compressionFor(zone string) string {
-	// An HTTP server must see the TLS connection itself.
-	if zone == "" || h.Zone == "" || zone == h.Zone || h.Service == httpsService {
+	// The HTTP server of 0.8.0 must see the TLS connection itself.
+	if zone == "" || h.Zone == "" || zone == h.Zone || h.Service == relayService {
 		return ""
 	}
 	return compression

@@ -92,7 +92,7 @@ func TestOnlyOtherZonesCompress(t *testing.T) {
 	for _, c := range []struct {
 		dialer, acceptor, service string
 		want                      bool
-	}{{"a", "b", echo, true}, {"a", "a", echo, false}, {"", "b", echo, false}, {"a", "", echo, false}, {"a", "b", httpsService, false}} {
+	}{{"a", "b", echo, true}, {"a", "a", echo, false}, {"", "b", echo, false}, {"a", "", echo, false}, {"a", "b", relayService, false}} {
 		h := hello{Zone: c.dialer, Service: c.service}
 		if got := h.compressionFor(c.acceptor); (got != "") != c.want {
 			t.Errorf("%+v: the compression is %q", c, got)

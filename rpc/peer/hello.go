@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/tcp"
 	"dorisgo/rpc/fepb"
 )
 
@@ -30,7 +31,7 @@ import (
 // travels. The first one gets an answer at all: who has no token hears nothing. It can
 // be replayed, unlike the others, as a nonce of each side is in them.
 //
-// With TLS all of this is inside of it, and the proofs also cover a secret that only
+// All of this is inside of TLS, and the proofs also cover a secret that only
 // the two ends of this TLS connection have. So certificates that each process makes for
 // itself suffice: somebody in the middle has two connections, and cannot pass the proofs
 // of one on to the other.
@@ -54,8 +55,7 @@ const (
 	rightPort = "a frontend takes calls on rpc_port, a backend on be_port"
 	// noService is how a dialer recognizes a node of an older release, so the text must stay.
 	noService = "there is no service %q on that port"
-	// handshakeRecord is the first byte of a client's TLS.
-	handshakeRecord = 0x16
+	noTLS     = "the cluster encrypts all connections between nodes, and this node does not: upgrade it"
 )
 
 // hello is what the dialer says.
@@ -186,18 +186,10 @@ func (s *Self) Dial(ctx context.Context, n Node, name string) (net.Conn, error) 
 	return conn, err
 }
 
-// connect opens a connection by TCP, and by TLS if this node encrypts.
 func (s *Self) connect(ctx context.Context, network, addr string) (net.Conn, error) {
-	if s.keys.Encrypt {
-		return s.connectTLS(ctx, network, addr)
-	}
-	return s.Network(ctx, network, addr)
-}
-
-func (s *Self) connectTLS(ctx context.Context, network, addr string) (net.Conn, error) {
 	conn, err := s.Network(ctx, network, addr)
-	if err != nil {
-		return nil, err
+	if err != nil || s.keys.Certs == nil {
+		return conn, err
 	}
 	c := tls.Client(conn, s.keys.Certs.Peer())
 	if err := c.HandshakeContext(ctx); err != nil {
@@ -308,6 +300,9 @@ func (s *Self) serverHandshake(conn net.Conn, serves func(service string) bool) 
 	self := s.Identity()
 	s.noteEpoch(self, o.hello.Identity)
 	w := o.hello.answer(self, serves)
+	if o.secret == nil && s.onlyTLS.Load() {
+		w = welcome{Refused: noTLS}
+	}
 	w.UUID, w.Nonce = self.UUID, nonce()
 	w.Compression = o.hello.compressionFor(s.zone())
 	b, said, err := framed("", &w)
@@ -349,17 +344,15 @@ func (s *Self) listen(conn net.Conn) (o *opening, err error) {
 	}
 	o = &opening{conn: conn}
 	in := io.MultiReader(bytes.NewReader(first), conn)
-	switch isTLS := first[0] == handshakeRecord; {
+	switch isTLS := first[0] == tcp.TLSHandshake; {
 	case isTLS && s.keys.Certs == nil:
 		return nil, errors.New("it wants TLS, which this node has no certificate for")
 	case isTLS:
-		c := tls.Server(&begun{conn, first}, s.keys.Certs.Peer())
+		c := tls.Server(&tcp.Begun{Conn: conn, Head: first}, s.keys.Certs.Peer())
 		if err := c.Handshake(); err != nil { //nolint:noctx // the deadline bounds it
 			return nil, fmt.Errorf("TLS: %w", err)
 		}
 		o.conn, in = c, c
-	case s.keys.Require:
-		return nil, errors.New("it does not encrypt: set peer_tls to require on every node")
 	}
 	if o.said, err = readFramed(in, magic, &o.hello); err != nil {
 		return nil, err

@@ -165,11 +165,7 @@ func (p *Pool) conn(to service) (*grpc.ClientConn, error) {
 }
 
 func (p *Pool) dial(ctx context.Context, to service) (net.Conn, error) {
-	connect := p.self.connect
-	if l := p.pipes.find(to.Addr); l != nil {
-		connect = func(ctx context.Context, _, _ string) (net.Conn, error) { return l.DialContext(ctx) }
-	}
-	conn, there, err := p.self.dial(ctx, service{to.Node, strings.TrimSuffix(to.name, largePings)}, connect)
+	conn, there, err := p.self.dial(ctx, service{to.Node, strings.TrimSuffix(to.name, largePings)}, p.connector(to.Node))
 	if err != nil {
 		return nil, err
 	}
@@ -180,6 +176,14 @@ func (p *Pool) dial(ctx context.Context, to service) (net.Conn, error) {
 		p.met[to.Addr] = there
 	}
 	return conn, nil
+}
+
+// connector is how connections to a node are opened: by a pipe if it is in this process.
+func (p *Pool) connector(n Node) func(ctx context.Context, network, addr string) (net.Conn, error) {
+	if l := p.pipes.find(n.Addr); l != nil {
+		return func(ctx context.Context, _, _ string) (net.Conn, error) { return l.DialContext(ctx) }
+	}
+	return p.self.connect
 }
 
 // HangUp breaks the connections to a backend, as their timeouts would later. The calls and streams on them fail as

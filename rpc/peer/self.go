@@ -15,6 +15,7 @@ import (
 
 	"dorisgo/internal/retry"
 	"dorisgo/internal/signer"
+	"dorisgo/internal/tcp"
 	"dorisgo/internal/trust"
 )
 
@@ -45,11 +46,9 @@ type Identity struct {
 type Keys struct {
 	// Tokens are the cluster's.
 	Tokens *trust.Tokens
-	// Certs are for TLS; nil refuses who wants it.
+	// Certs are for TLS, which every connection but an in-process pipe has. They are nil for a node
+	// that has only pipes.
 	Certs *trust.Certs
-	// Encrypt opens connections by TLS, Require also refuses those that others open
-	// without. In-process pipes never have it.
-	Encrypt, Require bool
 	// RejectedPeers hears of those who have no token or certificate.
 	RejectedPeers *trust.RejectedPeers
 }
@@ -68,6 +67,7 @@ type Self struct {
 	// outdated is set once a node has refused this one for its older epoch.
 	outdated   atomic.Bool
 	newerEpoch atomic.Pointer[func(uint64)]
+	onlyTLS    atomic.Bool
 
 	mu sync.Mutex
 	// proved are the connections over TCP that have both proofs.
@@ -107,6 +107,12 @@ func (s *Self) zone() string {
 	return zone
 }
 
+// RequireTLS refuses the nodes of older releases that dial without TLS, from now on.
+func (s *Self) RequireTLS() { s.onlyTLS.Store(true) }
+
+// Tokens are the cluster's.
+func (s *Self) Tokens() *trust.Tokens { return s.keys.Tokens }
+
 // Accepts reports whether a token is one of the cluster's.
 func (s *Self) Accepts(token string) bool { return s.keys.Tokens.Accept(token) }
 
@@ -128,7 +134,7 @@ func (s *Self) TicketKeys() (keys [][]byte) {
 	return keys
 }
 
-// HasToken reports whether the cluster has a token, which it gets or loses only by a restart.
+// HasToken reports whether the cluster has a token. One that had none gets it with meta.ClosedLevel.
 func (s *Self) HasToken() bool { return s.keys.Tokens.All()[0] != "" }
 
 // ScanKeys sign requests that a backend runs as they are, so that the cluster's id, which is no
@@ -192,24 +198,8 @@ func belowTLS(conn net.Conn) net.Conn {
 	if c, ok := conn.(*tls.Conn); ok {
 		conn = c.NetConn()
 	}
-	if c, ok := conn.(*begun); ok {
+	if c, ok := conn.(*tcp.Begun); ok {
 		conn = c.Conn
 	}
 	return conn
-}
-
-// begun is a connection whose first bytes were read already.
-type begun struct {
-	net.Conn
-	head []byte
-}
-
-// Read implements net.Conn.
-func (c *begun) Read(b []byte) (int, error) {
-	if len(c.head) == 0 {
-		return c.Conn.Read(b)
-	}
-	n := copy(b, c.head)
-	c.head = c.head[n:]
-	return n, nil
 }

@@ -23,8 +23,8 @@ type Server struct {
 	*acceptor
 	services map[string]MessageHandler
 	direct   *directCalls
-	// https is nil without ListenHTTPS.
-	https *connQueue
+	// relayed is nil without ListenRelayed.
+	relayed *connQueue
 }
 
 // NewServer returns the server of a node.
@@ -58,12 +58,12 @@ type serverServices struct {
 
 func (r *serverServices) has(service string) bool {
 	_, isGRPC := r.kinds[service]
-	return isGRPC || r.services[service] != nil || service == httpsService && r.https != nil
+	return isGRPC || r.services[service] != nil || service == relayService && r.relayed != nil
 }
 
 func (r *serverServices) enter(conn net.Conn, service string) (kept bool) {
-	if service == httpsService {
-		return r.https.put(conn, nil)
+	if service == relayService {
+		return r.relayed.put(conn, nil)
 	}
 	h := r.services[service]
 	if h == nil {

@@ -75,8 +75,7 @@ func speak(t *testing.T, s *Self, addr string) error {
 	return nil
 }
 
-// TestTLS: which nodes speak to each other while encryption is turned on, one after the
-// other, and then certificates.
+// TestTLS: which nodes speak to each other, during an upgrade and with certificates.
 func TestTLS(t *testing.T) {
 	a, other := trusttest.NewAuthority(t), trusttest.NewAuthority(t)
 	issued := func(by *trusttest.Authority, verifies bool) *trust.Certs {
@@ -90,34 +89,33 @@ func TestTLS(t *testing.T) {
 		}
 		return c
 	}
-	off := Keys{Certs: selfMade(t)}
-	prefers := Keys{Certs: selfMade(t), Encrypt: true}
-	requires := Keys{Certs: selfMade(t), Encrypt: true, Require: true}
-	shows := Keys{Certs: issued(a, false), Encrypt: true, Require: true}
-	verifies := Keys{Certs: issued(a, true), Encrypt: true, Require: true}
+	old, usual := Keys{}, Keys{Certs: selfMade(t)}
+	shows, verifies := Keys{Certs: issued(a, false)}, Keys{Certs: issued(a, true)}
 	for _, c := range []struct {
 		name           string
 		dialer, server Keys
+		upgrading      bool
 		refused        string
 	}{
-		{"neither", off, off, ""},
-		{"one prefers it", prefers, off, ""},
-		{"the other prefers it", off, prefers, ""},
-		{"one requires it", requires, prefers, ""},
-		{"the other requires it", prefers, requires, ""},
-		{"one is left behind", off, requires, noAnswer},
-		{"one has a certificate", shows, requires, ""},
-		{"the other has one", requires, shows, ""},
-		{"one verifies", verifies, shows, ""},
-		{"the other verifies", shows, verifies, ""},
-		{"both verify", verifies, verifies, ""},
-		{"one has no certificate", requires, verifies, "certificate"},
-		{"the other has none", verifies, requires, "certificate"},
-		{"a certificate of others", Keys{Certs: issued(other, false), Encrypt: true}, verifies, "certificate"},
-		{"another token", Keys{Certs: selfMade(t), Encrypt: true, Tokens: trust.Token("guess")}, prefers, noAnswer},
+		{"nothing set", usual, usual, false, ""},
+		{"clear text during an upgrade", old, usual, true, ""},
+		{"clear text after it", old, usual, false, noTLS},
+		{"one has a certificate", shows, usual, false, ""},
+		{"the other has one", usual, shows, false, ""},
+		{"one verifies", verifies, shows, false, ""},
+		{"the other verifies", shows, verifies, false, ""},
+		{"both verify", verifies, verifies, false, ""},
+		{"one has no certificate", usual, verifies, false, "certificate"},
+		{"the other has none", verifies, usual, false, "certificate"},
+		{"a certificate of others", Keys{Certs: issued(other, false)}, verifies, false, "certificate"},
+		{"another token", Keys{Certs: selfMade(t), Tokens: trust.Token("guess")}, usual, false, noAnswer},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			err := speak(t, with(c.dialer), serveTCP(t, with(c.server)))
+			server := with(c.server)
+			if !c.upgrading {
+				server.RequireTLS()
+			}
+			err := speak(t, with(c.dialer), serveTCP(t, server))
 			if (err == nil) != (c.refused == "") || err != nil && !strings.Contains(err.Error(), c.refused) {
 				t.Errorf("%v, want %q", err, c.refused)
 			}
@@ -128,7 +126,7 @@ func TestTLS(t *testing.T) {
 // TestNobodyInTheMiddle: who has two TLS connections cannot pass the proofs of one on to
 // the other, although nobody verifies certificates.
 func TestNobodyInTheMiddle(t *testing.T) {
-	keys := Keys{Certs: selfMade(t), Encrypt: true}
+	keys := Keys{Certs: selfMade(t)}
 	there := serveTCP(t, with(keys))
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -17,39 +17,18 @@ import (
 	"dorisgo/internal/trust/trusttest"
 )
 
-// documentedCertificates runs the commands of the section about encryption, and returns
-// the directory with their files.
-func documentedCertificates(t *testing.T) string {
-	t.Helper()
-	text, err := os.ReadFile("../../docs/security.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, section, _ := strings.Cut(string(text), "\n## Encryption\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	dir, ran := t.TempDir(), 0
-	for line := range strings.Lines(section) {
-		if !strings.HasPrefix(line, "    openssl ") {
-			continue
-		}
-		c := exec.CommandContext(t.Context(), "sh", "-ec", line)
-		c.Dir = dir
-		if out, err := c.CombinedOutput(); err != nil {
-			t.Fatalf("%s%s", line, out)
-		}
-		ran++
-	}
-	if ran < 3 {
-		t.Fatalf("the section has %d commands of openssl", ran)
-	}
+// ownCertificates returns a directory with ca.pem, cert.pem and key.pem.
+func ownCertificates(t *testing.T) string {
+	dir := t.TempDir()
+	trusttest.NewAuthority(t).Write(t, dir)
 	return dir
 }
 
-// TestEncryptedClients: the documented certificates serve MySQL and HTTP clients, from
+// TestEncryptedClients: the operator's certificates serve MySQL and HTTP clients, from
 // the frontend to the backend.
 func TestEncryptedClients(t *testing.T) {
 	t.Parallel()
-	dir := documentedCertificates(t)
+	dir := ownCertificates(t)
 	ca, https := filepath.Join(dir, "ca.pem"), freePort(t)
 	a := startAlone(t, noFaults, "enable_ssl=true", "require_secure_transport=true", "enable_https=true", fmt.Sprintf("https_port=%d", https),
 		"ssl_certificate_path="+filepath.Join(dir, "cert.pem"), "ssl_private_key_path="+filepath.Join(dir, "key.pem"))
@@ -100,11 +79,11 @@ func TestEncryptedClients(t *testing.T) {
 	}
 }
 
-// TestEncryptedNodes: with the documented certificates and tokens in a file, a cluster
+// TestEncryptedNodes: with the operator's certificates, tokens in a file and a key that 0.8.0 needed, a cluster
 // works, and unauthenticated peers get no reply on any port but those for clients.
 func TestEncryptedNodes(t *testing.T) {
 	t.Parallel()
-	dir := documentedCertificates(t)
+	dir := ownCertificates(t)
 	lines := []string{"listen_host = 127.0.0.1", "advertise_host = 127.0.0.1", "peer_tls = require"}
 	for key, file := range map[string]string{"peer_tls_cert": "cert.pem", "peer_tls_key": "key.pem", "peer_tls_ca": "ca.pem", "cluster_token_file": "tokens"} {
 		lines = append(lines, key+" = "+filepath.Join(dir, file))

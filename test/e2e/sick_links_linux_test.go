@@ -2,9 +2,12 @@ package e2e
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 	"os"
+	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"sync"
@@ -21,7 +24,7 @@ const relayHost = "127.0.0.2"
 // linkRelay carries the connections among nodes, and can delay them. Gossip always passes.
 type linkRelay struct {
 	tb testing.TB
-	// nodes has the *process of each UUID. A node tells its UUID first thing on each connection, at either end.
+	// nodes has the *process of each process id.
 	nodes sync.Map
 	fault atomic.Pointer[slowLinks]
 }
@@ -40,10 +43,7 @@ func (f *slowLinks) between(a, b *process) time.Duration {
 	return 0
 }
 
-var (
-	portLine  = regexp.MustCompile(`_port = (\d+)`)
-	helloUUID = regexp.MustCompile(`"uuid":"[^"]+"`)
-)
+var portLine = regexp.MustCompile(`_port = (\d+)`)
 
 // add takes a node that has not started, and whose last argument is its configuration file.
 func (r *linkRelay) add(p *process) {
@@ -52,6 +52,14 @@ func (r *linkRelay) add(p *process) {
 		r.tb.Fatal(err)
 	}
 	p.args = append(p.args, "--set", "advertise_host="+relayHost)
+	spawn := p.spawn
+	p.spawn = func(cmd *exec.Cmd) error {
+		err := spawn(cmd)
+		if err == nil {
+			r.nodes.Store(cmd.Process.Pid, p)
+		}
+		return err
+	}
 	for _, m := range portLine.FindAllStringSubmatch(string(conf), -1) {
 		front, back := relayHost+":"+m[1], netip.MustParseAddrPort("127.0.0.1:"+m[1])
 		tcp, tcpErr := net.Listen("tcp", front)
@@ -82,21 +90,32 @@ func (r *linkRelay) carry(near net.Conn, acceptor *process, addr netip.AddrPort)
 		return
 	}
 	defer far.Close()
-	var dialerUUID atomic.Value
-	delay := func() time.Duration {
-		if dialer, ok := r.nodes.Load(dialerUUID.Load()); ok {
-			return r.fault.Load().between(dialer.(*process), acceptor)
-		}
-		return 0
-	}
+	dialer := r.dialerOf(near)
+	delay := func() time.Duration { return r.fault.Load().between(dialer, acceptor) }
 	var both sync.WaitGroup
-	both.Go(func() { r.pass(near, far, delay, func(uuid string) { dialerUUID.Store(uuid) }) })
-	both.Go(func() { r.pass(far, near, delay, func(uuid string) { r.nodes.Store(uuid, acceptor) }) })
+	both.Go(func() { r.pass(near, far, delay) })
+	both.Go(func() { r.pass(far, near, delay) })
 	both.Wait()
 }
 
-// pass copies one direction, and tells greeted the sender's UUID.
-func (r *linkRelay) pass(from, to net.Conn, delay func() time.Duration, greeted func(uuid string)) {
+// dialerOf finds the node that has the other end of a connection, or nil.
+func (r *linkRelay) dialerOf(conn net.Conn) *process {
+	table, _ := os.ReadFile("/proc/net/tcp")
+	socket := fmt.Sprintf(`:%04X \w+:%04X 01(?: +\S+){5} (\d+)`, conn.RemoteAddr().(*net.TCPAddr).Port, conn.LocalAddr().(*net.TCPAddr).Port)
+	inode := regexp.MustCompile(socket).FindSubmatch(table)
+	for pid, p := range r.nodes.Range {
+		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid))
+		for _, f := range files {
+			if to, _ := os.Readlink(f); inode != nil && to == fmt.Sprintf("socket:[%s]", inode[1]) {
+				return p.(*process)
+			}
+		}
+	}
+	return nil
+}
+
+// pass copies one direction.
+func (r *linkRelay) pass(from, to net.Conn, delay func() time.Duration) {
 	type segment struct {
 		due  time.Time
 		data []byte
@@ -105,13 +124,10 @@ func (r *linkRelay) pass(from, to net.Conn, delay func() time.Duration, greeted 
 	go func() {
 		defer close(queue)
 		buf := make([]byte, 32<<10)
-		for first := true; ; first = false {
+		for {
 			n, err := from.Read(buf)
 			if err != nil {
 				return
-			}
-			if first && helloUUID.Match(buf[:n]) {
-				greeted(string(helloUUID.Find(buf[:n])))
 			}
 			queue <- segment{time.Now().Add(delay()), slices.Clone(buf[:n])}
 		}

@@ -271,7 +271,7 @@ func (c *cluster) seeds() string {
 
 func (l *incarnation) startFrontend(pool *peer.Pool, log *slog.Logger) (process, error) {
 	n, c, keys := l.node, l.node.c, conf.DefaultFE()
-	sets := append([]string{"frontends=" + c.seeds(), "metadata_compare_interval_second=5", "zone=" + l.zone}, c.feKeys...)
+	sets := append([]string{"frontends=" + c.seeds(), "metadata_compare_interval_second=5", "zone=" + l.zone, noPasswords, plainHTTP}, c.feKeys...)
 	if _, err := keys.Load(conf.Source{Sets: sets}); err != nil {
 		return nil, err
 	}
@@ -298,7 +298,7 @@ func (l *incarnation) startFrontend(pool *peer.Pool, log *slog.Logger) (process,
 
 func (l *incarnation) startBackend(pool *peer.Pool, log *slog.Logger) (process, error) {
 	n, c, keys := l.node, l.node.c, conf.DefaultBE()
-	sets := append([]string{"storage_root_path=" + n.root(), "group_commit_wal_path=" + walDir, "zone=" + l.zone}, c.beKeys...)
+	sets := append([]string{"storage_root_path=" + n.root(), "group_commit_wal_path=" + walDir, "zone=" + l.zone, noPasswords, plainHTTP}, c.beKeys...)
 	if _, err := keys.Load(conf.Source{Sets: sets}); err != nil {
 		return nil, err
 	}
@@ -326,3 +326,6 @@ func (l *incarnation) startBackend(pool *peer.Pool, log *slog.Logger) (process, 
 	l.be.Store(started)
 	return started, err
 }
+
+// The clients have hosts of their own, at addresses that count as public, and no passwords.
+const noPasswords, plainHTTP = "passwordless_from=192.0.2.0/24", "plain_http_from=192.0.2.0/24"

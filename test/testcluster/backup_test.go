@@ -386,7 +386,7 @@ func TestCancelledBackupJobsLeaveNothing(t *testing.T) {
 		return func(when string, want bool) {
 			t.Helper()
 			w := httptest.NewRecorder()
-			c.FEs[0].Node.Metrics().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+			c.FEs[0].Node.Metrics(true).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 			if got := strings.Contains(w.Body.String(), "\ndorisgo_fe_"+series+" 1"); got != want {
 				t.Errorf("%s, %s has a time: %t", when, series, got)
 			}

@@ -108,7 +108,7 @@ func TestSendersRetryUntilAnOperatorActs(t *testing.T) {
 					r.send(w, db, time.Now(), 503, tt.answer)
 				}
 				counts[r.protocol+tt.reason] += 3
-				if got := refusalCount(c.FEs[0].Node.Metrics(), r.protocol, tt.reason); got != fmt.Sprint(counts[r.protocol+tt.reason]) {
+				if got := refusalCount(c.FEs[0].Node.Metrics(true), r.protocol, tt.reason); got != fmt.Sprint(counts[r.protocol+tt.reason]) {
 					t.Errorf("the counter is at %q, want %d", got, counts[r.protocol+tt.reason])
 				}
 				s.awaitNotices(1, fill("direct writes to table DB.TBL keep being refused .*")+regexp.QuoteMeta(tt.answer))
@@ -185,7 +185,7 @@ func TestBlockedRowsBesideOthers(t *testing.T) {
 	w.items("d/app", "201", `index - {"n":1}`)
 	w.user = "u"
 	w.want("/elasticsearch/d/_bulk", "{\"index\":{\"_index\":\"app\"}}\n{}\n{\"index\":{\"_index\":\"new\"}}\n{}\n", 200, `"status":201}},{"index":{"_index":"new","status":429`)
-	if got := refusalCount(c.FEs[0].Node.Metrics(), "bulk", "cannot_create"); got != "1" {
+	if got := refusalCount(c.FEs[0].Node.Metrics(true), "bulk", "cannot_create"); got != "1" {
 		t.Errorf("the counter is at %q", got)
 	}
 }
@@ -195,7 +195,7 @@ func TestTheStatusHasTheRefusalsOfEveryNode(t *testing.T) {
 	c := startWith(t, directOptions(2, 1))
 	s := connect(t, c, 0)
 	nodes := []sender{toFrontend(t, c, 0), toFrontend(t, c, 1), toBackend(t, c, 0)}
-	metrics := []http.Handler{c.FEs[0].Node.Metrics(), c.FEs[1].Node.Metrics(), c.BEs[0].Node.Metrics.Handler()}
+	metrics := []http.Handler{c.FEs[0].Node.Metrics(true), c.FEs[1].Node.Metrics(true), c.BEs[0].Node.Metrics.Handler()}
 	s.exec("CREATE DATABASE shared")
 	for i, w := range nodes {
 		db := fmt.Sprint("d", i)

@@ -214,7 +214,7 @@ func TestDorisDashboardFindsItsSeries(t *testing.T) {
 	s.exec("CREATE TABLE d.t (id INT) DISTRIBUTED BY HASH(id) BUCKETS 2")
 	s.refused("SELECT * FROM d.nothing", "nothing")
 	w := httptest.NewRecorder()
-	for _, h := range []http.Handler{c.FEs[0].Node.Metrics(), c.BEs[0].Node.Metrics.Handler()} {
+	for _, h := range []http.Handler{c.FEs[0].Node.Metrics(true), c.BEs[0].Node.Metrics.Handler()} {
 		h.ServeHTTP(w, httptest.NewRequest("GET", "/metrics", nil))
 	}
 	want := []string{

@@ -44,7 +44,7 @@ func TestARotationWaitsForABusyRepository(t *testing.T) {
 	go func() {
 		refused := poll(t, time.Minute, func() bool {
 			w := httptest.NewRecorder()
-			c.FEs[0].Node.Metrics().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+			c.FEs[0].Node.Metrics(true).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 			return strings.Contains(w.Body.String(), "\ndorisgo_fe_drop_snapshot_failure_timestamp_seconds 1")
 		})
 		if !refused {

@@ -516,7 +516,7 @@ func routineOwners(t *testing.T, f *feed, c *Cluster) {
 	loader.exec(f.statement("", ""))
 	f.shows("CurrentTaskNum", "2")
 	scrape := httptest.NewRecorder()
-	c.FEs[0].Node.Metrics().ServeHTTP(scrape, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/metrics", nil))
+	c.FEs[0].Node.Metrics(true).ServeHTTP(scrape, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/metrics", nil))
 	if lag := `dorisgo_fe_routine_load_lag{db="owners",name="j"} 0`; !strings.Contains(scrape.Body.String(), lag) {
 		t.Errorf("the metrics lack %s", lag)
 	}

@@ -130,7 +130,7 @@ enable_ssl: true
 {{- if eq $key "arrow_flight_sql_port" }}{{ fail (printf "%s.config.%s: set flight.enabled instead, which also opens the port" $.role $key) }}{{ end }}
 {{- if hasKey $own $key }}{{ fail (printf "%s.config.%s: the chart sets this key itself; remove yours" $.role $key) }}{{ end }}
 {{- end }}
-{{- $defaults := dict "peer_tls" "require" }}
+{{- $defaults := dict }}
 {{- if eq .role "fe" }}
 {{- $_ := set $defaults "default_replication_num" (min 3 (max 1 .root.Values.be.replicas)) }}
 {{- end }}

@@ -1,0 +1,46 @@
+package priv
+
+import (
+	"context"
+	"regexp"
+
+	"dorisgo/doriserr"
+	"dorisgo/internal/origin"
+	"dorisgo/meta"
+)
+
+// plainName needs no quoting, in SQL or in a shell.
+var plainName = regexp.MustCompile(`^[\w.@-]+$`)
+
+// HasPassword reports whether an account needs a password.
+func HasPassword(u *meta.User) bool { return len(u.NativeHash) > 0 || len(u.SHA2Hash) > 0 }
+
+// CheckOrigin refuses an account without a password to the client of ctx, unless the node trusts that client.
+// LogIn calls it. So does whoever takes a token that can stand for a login for hours.
+func (g *Guard) CheckOrigin(ctx context.Context, u *meta.User) error {
+	if HasPassword(u) {
+		return nil
+	}
+	name := "NAME"
+	if plainName.MatchString(u.Name) {
+		name = u.Name
+	}
+	const setPassword = `dorisgo sql -e "SET PASSWORD FOR '%s' = PASSWORD('...')"`
+	if root := g.User(Root); u.Name == "admin" && root != nil && HasPassword(root) {
+		return doriserr.New(doriserr.AccessDenied, "Access denied for user 'admin': it has no password, and is closed since root has one. To open it, run as root: "+setPassword, name)
+	}
+	if c := origin.From(ctx); !g.Rules.AllowPasswordless(c) && (g.Upgrading == nil || !g.Upgrading()) {
+		return doriserr.New(doriserr.AccessDenied, "Access denied for user '%s' from %s: an account without a password works only on the node's own machine, "+
+			"for root and the user who runs the node. As one of them, run on a frontend's machine: "+setPassword, u.Name, c.Addr, name)
+	}
+	return nil
+}
+
+// CheckTransport refuses a secret that the client of ctx has sent unencrypted over the internet, whether it is right or not.
+func (g *Guard) CheckTransport(ctx context.Context) error {
+	if c := origin.From(ctx); !g.Rules.AllowTransport(c) {
+		return doriserr.New(doriserr.AccessDenied, "Access denied: %s is a public address, and this connection is not encrypted. "+
+			"Use TLS (https:// with the same port), or list the address in the nodes' key plain_http_from", c.Addr)
+	}
+	return nil
+}

@@ -1,0 +1,103 @@
+package priv
+
+import (
+	"context"
+	"net/netip"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"dorisgo/internal/origin"
+	"dorisgo/meta"
+)
+
+// guardOf has users with passwords, which may be empty.
+func guardOf(passwords map[string]string) *Guard {
+	return &Guard{User: func(name string) *meta.User {
+		password, ok := passwords[name]
+		if !ok {
+			return nil
+		}
+		u := &meta.User{Name: name}
+		u.NativeHash, u.SHA2Hash = Hashes(password)
+		return u
+	}}
+}
+
+// comingFrom trusts only 127.0.0.1.
+func comingFrom(ctx context.Context, address string, clearText bool) context.Context {
+	return origin.With(ctx, &origin.Client{Addr: netip.MustParseAddr(address), ClearText: clearText, Trusted: func() bool { return address == "127.0.0.1" }})
+}
+
+func TestWhoGetsInFromWhere(t *testing.T) {
+	for _, c := range []struct {
+		rootPassword, user, password, from string
+		clearText, upgrading               bool
+		refusal                            string
+	}{
+		{user: "root", from: "127.0.0.1"},
+		{user: "admin", from: "127.0.0.1"},
+		{user: "root", from: "10.0.0.2", refusal: `dorisgo sql -e "SET PASSWORD FOR 'root' = PASSWORD('...')"`},
+		{user: "admin", from: "10.0.0.2", refusal: "without a password"},
+		{user: `x"; ls`, from: "10.0.0.2", refusal: "SET PASSWORD FOR 'NAME'"},
+		{user: "root", from: "10.0.0.2", upgrading: true},
+		{rootPassword: "pw", user: "admin", from: "127.0.0.1", refusal: "is closed"},
+		{rootPassword: "pw", user: "admin", from: "10.0.0.2", upgrading: true, refusal: "is closed"},
+		{rootPassword: "pw", user: "root", password: "pw", from: "10.0.0.2", clearText: true},
+		{rootPassword: "pw", user: "root", password: "pw", from: "198.51.100.1"},
+		{rootPassword: "pw", user: "root", password: "pw", from: "198.51.100.1", clearText: true, refusal: "plain_http_from"},
+		{rootPassword: "pw", user: "root", password: "guess", from: "198.51.100.1", clearText: true, refusal: "plain_http_from"},
+	} {
+		g := guardOf(map[string]string{"root": c.rootPassword, "admin": "", `x"; ls`: ""})
+		g.Upgrading = func() bool { return c.upgrading }
+		_, _, err := g.LogIn(comingFrom(t.Context(), c.from, c.clearText), Login{User: c.user, Password: c.password})
+		if (err == nil) != (c.refusal == "") || err != nil && (!strings.Contains(err.Error(), c.refusal) || g.Failures.Load() != 1) {
+			t.Errorf("%+v: %v, and %d failures", c, err, g.Failures.Load())
+		}
+	}
+}
+
+func TestGuessesAreSlowedDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := guardOf(map[string]string{"ann": "right", "bob": "right"})
+		gone, cancel := context.WithCancel(t.Context())
+		cancel()
+		took := func(from, user, password string) time.Duration {
+			start := time.Now()
+			if _, _, err := g.LogIn(comingFrom(gone, from, false), Login{User: user, Password: password}); (err == nil) != (password == "right") {
+				t.Errorf("%s with %s from %s: %v", user, password, from, err)
+			}
+			return time.Since(start)
+		}
+		for i := range 100 {
+			if delay := took("2001:db8::1", "ann", "wrong"); (delay == 0) != (i < freeFailures) {
+				t.Fatalf("failure %d takes %s", i+1, delay)
+			}
+		}
+		for _, c := range []struct {
+			pause                time.Duration
+			from, user, password string
+			want                 time.Duration
+		}{
+			{0, "10.0.0.2", "ann", "wrong", 0},
+			{0, "2001:db8::2", "nobody", "wrong", maxDelay},
+			{0, "2001:db8::1", "ann", "right", maxDelay},
+			{0, "2001:db8::1", "ann", "right", 0},
+			{0, "2001:db8::1", "ann", "wrong", maxDelay},
+			{0, "2001:db8::1", "bob", "right", maxDelay},
+			{forgetAfter, "2001:db8::1", "ann", "wrong", 0},
+		} {
+			time.Sleep(c.pause)
+			if got := took(c.from, c.user, c.password); got != c.want {
+				t.Errorf("%+v takes %s", c, got)
+			}
+		}
+		for i := range 2 * maxAddresses {
+			g.throttle.note(netip.AddrFrom4([4]byte{10, 1, byte(i >> 8), byte(i)}), "ann", false)
+		}
+		if n := len(g.throttle.addresses); n != maxAddresses {
+			t.Errorf("%d addresses are remembered", n)
+		}
+	})
+}
