@@ -104,5 +104,5 @@ func recallStatements(b *browser) {
 	b.shoot("history")
 	b.press("[data-do=logOut]")
 	b.see("Log in with")
-	b.until("localStorage.length === 0")
+	b.until(`Object.keys(localStorage).join() === "ended"`)
 }

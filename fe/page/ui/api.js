@@ -4,23 +4,22 @@
 export const session = () => JSON.parse(sessionStorage.getItem('session'));
 
 export async function logIn(user, password) {
-  sessionStorage.setItem('session', await (await call('sign-in', {user, password})).text());
+  sessionStorage.setItem('session', JSON.stringify({...await (await call('sign-in', {user, password})).json(), id: Math.random()}));
 }
 
 // logOut reloads the page, which leaves nothing of what the user saw.
 export function logOut(why = '') {
-  if (session()) localStorage.setItem('ended', JSON.stringify([mark(), ...ended()].slice(0, maxEnded)));
+  if (session()) localStorage.setItem('ended', JSON.stringify([session().id, ...ended()].slice(0, maxEnded)));
   sessionStorage.clear();
   sessionStorage.setItem('farewell', why);
   location.reload();
 }
 
 // A duplicated tab has a copy of the ticket. It learns of a logout from a list that all tabs share, also if
-// the browser had put it to sleep. The list has too little of each ticket to log in with.
+// the browser had put it to sleep.
 const maxEnded = 100;
-const mark = () => session().ticket.slice(-12);
 const ended = () => JSON.parse(localStorage.getItem('ended')) ?? [];
-const hasEnded = () => session() && ended().includes(mark());
+const hasEnded = () => session() && ended().includes(session().id);
 if (hasEnded()) sessionStorage.clear();
 for (const event of ['storage', 'pageshow', 'visibilitychange']) addEventListener(event, () => hasEnded() && logOut());
 
