@@ -104,9 +104,9 @@ func TestAccountsOnEveryWayIn(t *testing.T) {
 	}
 	c := startWith(t, o)
 	follower := c.FEs[1].Node
-	w := ways{t: t, c: c, flight: flight, be: c.BEs[0].Node.Handler(behttp.Options{}), fe: fehttp.New(fehttp.Options{
+	w := ways{t: t, c: c, flight: flight, be: locally(c.BEs[0].Node.Handler(behttp.Options{})), fe: locally(fehttp.New(fehttp.Options{
 		Frontend: follower.HTTPFrontend(), Sessions: follower.MySQL, Direct: follower.Direct(), Page: follower.Page(), Logger: c.opts.Logger,
-	})}
+	}))}
 	root, all := connect(t, c, 0), w.all()
 	created(root, "db", "k INT", oneReplica)
 	w.change(root, "CREATE USER u IDENTIFIED BY 'right' FAILED_LOGIN_ATTEMPTS 3 PASSWORD_LOCK_TIME 1 DAY", "GRANT LOAD_PRIV ON db.* TO u")
@@ -147,7 +147,7 @@ func TestAccountsOnEveryWayIn(t *testing.T) {
 	redirect, err := url.Parse("http://" + location)
 	must(t, err)
 	ticket, _ := redirect.User.Password()
-	page := httptest.NewServer(follower.Page())
+	page := httptest.NewServer(locally(follower.Page()))
 	defer page.Close()
 	browser, bearer := visitor{t: t, url: page.URL}.as("u", "right"), flightDial(t, flight, nil)
 	bearer.ctx, err = bearer.Client.Client.AuthenticateBasicToken(t.Context(), "u", "right")

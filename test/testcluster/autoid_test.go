@@ -15,7 +15,7 @@ import (
 type streamLoad func(body io.Reader, headers ...string)
 
 func (c *Cluster) streamLoader(t testing.TB, backend int) streamLoad {
-	server := c.BEs[backend].Node.Handler(behttp.Options{})
+	server := locally(c.BEs[backend].Node.Handler(behttp.Options{}))
 	return func(body io.Reader, headers ...string) {
 		t.Helper()
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodPut, "/api/d/t/_stream_load", body)

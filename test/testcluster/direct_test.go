@@ -32,11 +32,11 @@ type sender struct {
 
 func toFrontend(t *testing.T, c *Cluster, i int) sender {
 	n := c.FEs[i].Node
-	return sender{t, fehttp.New(fehttp.Options{Frontend: n.HTTPFrontend(), Direct: n.Direct(), Logger: slog.New(slog.DiscardHandler)}), "root"}
+	return sender{t, locally(fehttp.New(fehttp.Options{Frontend: n.HTTPFrontend(), Direct: n.Direct(), Logger: slog.New(slog.DiscardHandler)})), "root"}
 }
 
 func toBackend(t *testing.T, c *Cluster, i int) sender {
-	return sender{t, c.BEs[i].Node.Handler(behttp.Options{}), "root"}
+	return sender{t, locally(c.BEs[i].Node.Handler(behttp.Options{})), "root"}
 }
 
 func (s sender) post(ctx context.Context, path string, body io.Reader, headers ...string) *httptest.ResponseRecorder {

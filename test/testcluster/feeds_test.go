@@ -45,7 +45,7 @@ func put(t *testing.T, c *Cluster, table, headers, body string) string {
 		r.Header.Set(name, value)
 	}
 	reply := httptest.NewRecorder()
-	c.BEs[0].Node.Handler(behttp.Options{}).ServeHTTP(reply, r)
+	locally(c.BEs[0].Node.Handler(behttp.Options{})).ServeHTTP(reply, r)
 	return reply.Body.String()
 }
 

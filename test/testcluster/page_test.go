@@ -90,7 +90,7 @@ func TestPage(t *testing.T) {
 	var log refusals
 	c := startWith(t, Options{Frontends: 3, Backends: 1, TuneFrontend: func(c *fe.Config) { c.Audit = &log }, TuneBackend: func(c *be.Config) { c.LoadRecords = 2 }})
 	visit := func(frontend int) visitor {
-		server := httptest.NewServer(c.FEs[frontend].Node.Page())
+		server := httptest.NewServer(locally(c.FEs[frontend].Node.Page()))
 		t.Cleanup(server.Close)
 		return visitor{t: t, url: server.URL}
 	}
@@ -193,7 +193,7 @@ func TestANewPageHasADeadBackendsPast(t *testing.T) {
 	created(s, "d", "k INT", `DISTRIBUTED BY HASH(k) BUCKETS 1`)
 	s.exec("INSERT INTO t VALUES (1), (2), (3)")
 	time.Sleep(time.Second) // backends report whole seconds
-	handler := c.FEs[0].Node.Page()
+	handler := locally(c.FEs[0].Node.Page())
 	for range 5 { // on a busy machine, a round may give up on a backend
 		handler.(*page.Page).Record(t.Context())
 	}

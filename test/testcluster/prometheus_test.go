@@ -37,7 +37,7 @@ type metrics struct {
 
 func newMetrics(t *testing.T, c *Cluster, db string) metrics {
 	n := c.FEs[0].Node
-	api := fehttp.New(fehttp.Options{Frontend: n.HTTPFrontend(), Sessions: n.MySQL, Direct: n.Direct(), PromQL: n.PromQL().Serve, Logger: c.opts.Logger})
+	api := locally(fehttp.New(fehttp.Options{Frontend: n.HTTPFrontend(), Sessions: n.MySQL, Direct: n.Direct(), PromQL: n.PromQL().Serve, Logger: c.opts.Logger}))
 	m := metrics{connect(t, c, 0), sender{t, api, "root"}, db, time.Now().Add(-48 * time.Hour).Truncate(24 * time.Hour).Unix()}
 	m.exec("CREATE DATABASE IF NOT EXISTS " + db)
 	m.exec("USE " + db)

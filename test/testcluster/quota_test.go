@@ -232,7 +232,7 @@ func (c *Cluster) askLoadAPI(t *testing.T, path, body string, headers ...string)
 		r.Header.Set(headers[i], headers[i+1])
 	}
 	reply := httptest.NewRecorder()
-	c.BEs[0].Node.Handler(behttp.Options{}).ServeHTTP(reply, r)
+	locally(c.BEs[0].Node.Handler(behttp.Options{})).ServeHTTP(reply, r)
 	return reply.Body.String()
 }
 

@@ -191,7 +191,7 @@ func (m *retentionModel) fail(year int) {
 	defer m.admitExpired()()
 	r.SetBasicAuth("root", "")
 	r.Header.Set("label", "bad")
-	m.cluster.BEs[0].Node.Handler(behttp.Options{}).ServeHTTP(httptest.NewRecorder(), r)
+	locally(m.cluster.BEs[0].Node.Handler(behttp.Options{})).ServeHTTP(httptest.NewRecorder(), r)
 	if m.cluster.table(m.t, "d", "t").PartitionByName(fmt.Sprintf("p%d0101000000", modelYears[year])) == nil {
 		m.t.Errorf("the failed load has left no partition for %d", modelYears[year])
 	}

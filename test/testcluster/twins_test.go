@@ -43,7 +43,7 @@ func startTwins(t testing.TB, backends int, tune func(*be.Config)) *twins {
 		cfg.PollEvery, cfg.CompareEvery = time.Hour, time.Hour
 	}})
 	w := &twins{session: connect(t, c, 0), cluster: c, stock: openStock(t)}
-	w.loader = c.BEs[0].Node.Handler(behttp.Options{})
+	w.loader = locally(c.BEs[0].Node.Handler(behttp.Options{}))
 	w.exec("CREATE DATABASE d")
 	w.exec("USE d")
 	return w
