@@ -3,6 +3,7 @@ package bench
 import (
 	"bufio"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -69,7 +70,7 @@ func StartCluster(ctx context.Context, binary string, frontends, backends int, s
 		return fmt.Sprintf("%d %ss", n, role)
 	}
 	return startServer(binary, several(frontends, "FE")+" + "+several(backends, "BE"), func(s *Server) error {
-		common := []string{"listen_host=127.0.0.1", "advertise_host=127.0.0.1"}
+		common := []string{"listen_host=127.0.0.1", "advertise_host=127.0.0.1", "cluster_token=" + rand.Text()}
 		fe, err := s.startFrontends(ctx, binary, frontends, slices.Concat(common, of("fe:", sets)))
 		if err != nil {
 			return err

@@ -42,6 +42,9 @@ func run(m *testing.M) int {
 		defer os.RemoveAll(dir)
 		binary, err = findOrBuild(dir)
 	}
+	if err == nil { // for the nodes that generate a cluster token
+		err = os.Setenv("XDG_CONFIG_HOME", dir)
+	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1

@@ -113,6 +113,11 @@ func (n *node) start(ctx context.Context, dir *workDir) error {
 		cmd.Args = append(cmd.Args, "--set", key+"="+strconv.Itoa(port))
 	}
 	cmd.Dir = filepath.Join(dir.path, n.name)
+	home, err := filepath.Abs(dir.path) // for the cluster token
+	if err != nil {
+		return err
+	}
+	cmd.Env = append(cmd.Env, "HOME="+home, "XDG_CONFIG_HOME=")
 	if dir.inUse != nil {
 		cmd.ExtraFiles = []*os.File{dir.inUse}
 	}
