@@ -48,7 +48,7 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	n.Resolver = &write.Resolver{Catalog: n.Catalog, Sink: n.Sink, Self: cfg.Pool.Self()}
 	n.Resolver.Guard = &priv.Guard{
 		User: n.Catalog.User, Report: n.Resolver.ReportLogin, CatchUp: n.Resolver.CatchUp, TicketKeys: cfg.Pool.Self().TicketKeys,
-		Rules: cfg.Origins, Upgrading: func() bool { return n.Sink.FeatureLevel() < meta.ClosedLevel }, Logger: n.log,
+		Rules: cfg.Origins, Upgrading: func() bool { return !cfg.Standalone && n.Sink.FeatureLevel() < meta.ClosedLevel }, Logger: n.log,
 	}
 	n.forwarder.peers = peers
 	n.Writer = write.NewWriter(write.Options{

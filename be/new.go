@@ -49,6 +49,8 @@ type Place struct {
 	// Leader reaches the FEs, Pool the other nodes.
 	Leader *peer.Leader
 	Pool   *peer.Pool
+	// Standalone says that the only frontend runs in this process.
+	Standalone bool
 	// AcceptLoss are UUIDs of directories whose loss is accepted.
 	AcceptLoss []string
 	// Audit takes loads and failed logins, if it is an audit.Log; it may be nil.

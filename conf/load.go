@@ -128,6 +128,10 @@ func (k *Keys) loadFile(path, text string, env map[string]string, other *Keys) (
 			errs = append(errs, fmt.Errorf("%s:%d: %w", path, n, k.unknown(key)))
 			continue
 		}
+		if key == retiredKey {
+			warn("key %q is no longer needed: nodes always use TLS", key)
+			continue
+		}
 		if f == nil {
 			warn("unknown key %q is ignored", key)
 			continue

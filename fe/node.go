@@ -389,7 +389,7 @@ func (n *Node) wire(members *member.Members) {
 		CatchUp: func(ctx context.Context) error { return n.Raft.CatchUp(ctx, true) },
 		Kill:    func(connection uint32) { n.MySQL.Kill(connection, false) },
 	})
-	n.guard = &priv.Guard{User: func(name string) *meta.User { return n.catalog.Snapshot().User(name) }, Report: n.reportLogin, Rules: cfg.Origins, Logger: n.log}
+	n.guard = &priv.Guard{User: func(name string) *meta.User { return n.catalog.Snapshot().User(name) }, Report: n.reportLogin, Rules: cfg.Origins, ToolFlags: toolFlags(cfg.MySQL), Logger: n.log}
 	n.Exec = exec.New(exec.Config{
 		Catalog: n.catalog, Cluster: n.facts, Dispatch: n.dispatch, Show: n.show, Admin: n.Admin,
 		IDs: ids, Locks: n.locks, Guard: n.guard, Limits: cfg.Limits, Audit: cfg.Audit, Queried: n.doris.queried, Logger: n.log,

@@ -3,6 +3,7 @@ package fe
 import (
 	"bytes"
 	"context"
+	"net"
 	"time"
 
 	"dorisgo/internal/retry"
@@ -53,4 +54,19 @@ func (n *Node) AwaitRootPassword(ctx context.Context) {
 	case <-ctx.Done():
 	case <-time.After(rootPasswordWait):
 	}
+}
+
+// toolFlags is priv.Guard.ToolFlags.
+func toolFlags(mysql net.Listener) (flags string) {
+	if mysql == nil {
+		return ""
+	}
+	host, port, _ := net.SplitHostPort(mysql.Addr().String()) // a pipe has neither
+	if host != "127.0.0.1" && !net.ParseIP(host).IsUnspecified() {
+		flags = " -H " + host
+	}
+	if port != "9030" {
+		flags += " -P " + port
+	}
+	return flags
 }

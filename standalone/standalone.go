@@ -145,7 +145,7 @@ func Start(ctx context.Context, cfg Config) (_ *Standalone, err error) {
 	bePool := pool()
 	beStart, started := s.whileFERuns(ctx)
 	s.BE, err = be.New(beStart, cfg.BE, be.Place{
-		Host: cfg.Host, HeartbeatPort: beBeat, RPC: beListener, RPCPort: beRPC, HTTP: beHTTP,
+		Host: cfg.Host, HeartbeatPort: beBeat, RPC: beListener, RPCPort: beRPC, HTTP: beHTTP, Standalone: true,
 		Leader: peer.NewLeader(bePool, []string{addr(feRPC)}), Pool: bePool, AcceptLoss: cfg.AcceptLoss, Audit: cfg.Audit, Version: cfg.Version, Logger: cfg.Logger.With("node", "be"),
 	})
 	if failed := started(); failed != nil {

@@ -11,6 +11,7 @@ import (
 
 	"dorisgo/be/sink"
 	"dorisgo/doriserr"
+	"dorisgo/internal/audit"
 	"dorisgo/rpc/fepb"
 )
 
@@ -29,12 +30,11 @@ func (w *Writer) abort(ctx context.Context, tx sink.Txn, why error) {
 // abortReason returns the text of an error for the transaction's record. It hides an error that may quote a row,
 // since every user who may load into a table sees the table's transactions.
 func abortReason(why error) string {
-	switch doriserr.KindOf(why) {
-	case doriserr.DataQuality, doriserr.OutOfRange, doriserr.NullViolation, doriserr.DuplicateEntry, doriserr.Analysis:
-		if strings.HasPrefix(why.Error(), TooManyFiltered) {
-			return TooManyFiltered
-		}
-		return "the load's rows were refused: see its reply, or SHOW STREAM LOAD"
+	switch {
+	case strings.HasPrefix(why.Error(), TooManyFiltered):
+		return TooManyFiltered
+	case audit.MayQuoteRows(why):
+		return audit.RowsRefused
 	default:
 		return why.Error()
 	}

@@ -1,7 +1,6 @@
 package streamload
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -46,7 +45,7 @@ type Options struct {
 	DB, Table string
 	// Connections is how many loads run at a time; it bounds idle connections.
 	Connections int
-	// TLS is for https endpoints; nil trusts the authorities of the machine. Without such an endpoint, requests
+	// TLS is for https endpoints; nil trusts the authorities of the machine. With neither, requests
 	// are still encrypted wherever a server can do that (trust.Prefer).
 	TLS *tls.Config
 	// Transport is http.RoundTripper for tests; nil makes one that honours
@@ -81,31 +80,21 @@ func New(o Options) (*Client, error) {
 	}
 	t := o.Transport
 	if t == nil {
-		n := max(2, o.Connections)
-		dialer := dial
-		if !slices.ContainsFunc(c.bases, func(u *url.URL) bool { return u.Scheme == "https" }) {
-			dialer, o.TLS = trust.Prefer(dial), cmp.Or(o.TLS, trust.Unverified()) // the latter for redirects
-		}
-		dialTLS := func(ctx context.Context, network, address string) (net.Conn, error) {
-			conn, err := dial(ctx, network, address)
-			if err != nil {
-				return nil, err
-			}
-			ctx, cancel := context.WithTimeout(ctx, dialTime)
-			defer cancel()
-			return trust.Handshake(ctx, conn, address, cmp.Or(o.TLS, &tls.Config{MinVersion: tls.VersionTLS12}))
-		}
-		t = &http.Transport{
+		own := &http.Transport{
 			Proxy:                 http.ProxyFromEnvironment,
-			DialContext:           dialer,
-			DialTLSContext:        dialTLS,
+			DialContext:           dial,
 			TLSClientConfig:       o.TLS,
 			TLSHandshakeTimeout:   dialTime,
 			ExpectContinueTimeout: continueTime,
-			MaxIdleConnsPerHost:   n,
+			MaxIdleConnsPerHost:   max(2, o.Connections),
 			IdleConnTimeout:       30 * time.Second,
 			DisableCompression:    true,
 		}
+		if o.TLS == nil && !slices.ContainsFunc(c.bases, func(u *url.URL) bool { return u.Scheme == "https" }) {
+			// A frontend redirects an encrypted request to https, which the user has not asked for.
+			own.DialContext, own.DialTLSContext = trust.Prefer(dial), trust.Try(dial)
+		}
+		t = own
 	}
 	c.http = &http.Client{Transport: t, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	return c, nil

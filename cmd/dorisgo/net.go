@@ -75,7 +75,7 @@ func (c peerConf) hosts(tokens *trust.Tokens, log *slog.Logger) (listen, adverti
 	if c.token == "" && c.advertise.Get() == "" && c.networks.Get() == "" || tokens.All()[0] == "" {
 		if !tcp.IsLoopback(listen) {
 			listen = "127.0.0.1"
-			log.Info("only nodes on this machine can join: for others, set advertise_host, and give all nodes the same cluster token")
+			log.Info("only nodes on this machine can join: for others, give every node an advertise_host and the same cluster token")
 		}
 		return listen, cmp.Or(c.advertise.Get(), listen), nil
 	}

@@ -78,7 +78,7 @@ type peers struct {
 func openPeers(c peerConf, log *slog.Logger) (_ *peers, err error) {
 	p := &peers{}
 	if c.token == "" {
-		err = prepareUserToken(c.hasData, log)
+		err = prepareUserToken(c.mayHaveOldPeers(), log)
 	}
 	if err == nil {
 		p.keys, err = c.open(log)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dorisgo/internal/retry"
+	"dorisgo/internal/tcp"
 	"dorisgo/internal/trust"
 	"dorisgo/meta"
 )
@@ -24,21 +25,31 @@ func userTokenFile() string {
 	return filepath.Join(dir, "dorisgo", "token")
 }
 
-// prepareUserToken creates userTokenFile for a new node. A node that has run without a token may have peers of
-// 0.8.0, which know only the empty one. It leaves the file to finishUpgrade, and then all nodes change at once.
-func prepareUserToken(hasData bool, log *slog.Logger) error {
+// mayHaveOldPeers reports whether a node without a configured token may belong to a cluster of 0.8.0 that had none. Such
+// a cluster worked only over loopback.
+func (c peerConf) mayHaveOldPeers() bool {
+	return c.hasData && (c.advertise.Get() == "" || tcp.IsLoopback(c.advertise.Get()))
+}
+
+// prepareUserToken creates userTokenFile, unless the node may have peers that know only the empty token. It then leaves
+// the file to finishUpgrade, and all nodes change at once.
+func prepareUserToken(oldPeers bool, log *slog.Logger) error {
 	path := userTokenFile()
 	err := errors.New("$HOME is not set")
 	if path != "" {
 		err = os.MkdirAll(filepath.Dir(path), 0o700)
 	}
-	if err == nil && !hasData {
+	if err == nil && !oldPeers {
 		err = trust.CreateToken(path)
 	}
 	if err == nil {
 		_, err = trust.OpenTokens("", path, log)
 	}
-	if err != nil && !(hasData && errors.Is(err, fs.ErrNotExist)) {
+	if oldPeers && errors.Is(err, fs.ErrNotExist) {
+		log.Info("the nodes have no cluster token until the cluster's upgrade is finished", "file", path)
+		return nil
+	}
+	if err != nil {
 		return fmt.Errorf("cannot keep a cluster token in the user's configuration directory: %w. Set cluster_token_file, alike on every node", err)
 	}
 	log.Info("cluster_token is not set, so the nodes of this user share a generated one", "file", path)

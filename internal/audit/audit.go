@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -60,6 +61,9 @@ func (v *Events) Load(e Load) {
 	if v == nil {
 		return
 	}
+	if MayQuoteRows(e.Err) {
+		e.Err = errors.New(RowsRefused)
+	}
 	g := group{client: hostOf(e.Client), via: e.Via, db: clip(e.DB, maxName), table: clip(e.Table, maxName), failed: e.Err != nil}
 	v.log.add(source{kind: e.Module, user: e.User}, g, e.Rows, e.Err, func() []any {
 		return []any{
@@ -67,6 +71,14 @@ func (v *Events) Load(e Load) {
 			"rows", e.Rows, "filtered", e.Filtered, "via", e.Via, "label", clip(e.Label, maxName), "txn_id", e.TxnID, "status", e.Status,
 		}
 	})
+}
+
+// RowsRefused stands for the error of a load that MayQuoteRows, wherever others than its sender can read it.
+const RowsRefused = "the load's rows were refused: see its reply, or SHOW STREAM LOAD"
+
+// MayQuoteRows reports whether the error of a load may have values of its rows.
+func MayQuoteRows(err error) bool {
+	return slices.Contains([]doriserr.Kind{doriserr.DataQuality, doriserr.OutOfRange, doriserr.NullViolation, doriserr.DuplicateEntry, doriserr.Analysis}, doriserr.KindOf(err))
 }
 
 // Login records a login if it has failed. user is the name that the client claims, and may be empty.

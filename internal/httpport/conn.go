@@ -49,7 +49,11 @@ func (c *conn) Read(p []byte) (int, error) {
 		}
 		c.client.ClearText = true
 	}
-	if !c.serving && c.countHeaders(c.headerBytes+int64(n+lineBytes*bytes.Count(p[:n], []byte("\n")))) > headerBudget {
+	if c.serving {
+		return n, err
+	}
+	head, _, _ := bytes.Cut(p[:n], []byte("\r\n\r\n")) // the body may follow
+	if c.countHeaders(c.headerBytes+int64(len(head)+lineBytes*bytes.Count(head, []byte("\n")))) > headerBudget {
 		return 0, c.refuse(http.StatusServiceUnavailable, "Too many requests have more than 16 KB of headers: try again later.")
 	}
 	return n, err

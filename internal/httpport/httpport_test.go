@@ -99,6 +99,13 @@ func TestLargeHeadersShareABudget(t *testing.T) {
 		if small, large := get(dial(), 8000), get(dial(), 900_000); !strings.HasPrefix(small, "200") || !strings.HasPrefix(large, "503") {
 			t.Errorf("beside unfinished headers, a small request gets %q and a large one %q", small, large)
 		}
+		port.headerBytes.Add(headerBudget)
+		load := dial()
+		fmt.Fprint(load, "PUT / HTTP/1.1\r\nHost: db1\r\nContent-Length: 2000\r\n\r\n", strings.Repeat("1\n", 1000))
+		if status, _ := bufio.NewReader(load).ReadString('\n'); !strings.Contains(status, "200") {
+			t.Errorf("with the budget used up, a body of many lines gets %q", status)
+		}
+		port.headerBytes.Add(-headerBudget)
 		for _, c := range unfinished {
 			c.Close()
 		}

@@ -15,9 +15,9 @@ const ForeignName = "Access denied: to log in from a browser without a password,
 // password. Everything that takes a password over HTTP asks this first. own is the name that the
 // node advertises.
 //
-// Programs are let in under any name: a node cannot know those of its proxies and services.
+// HTTPS is no exception, since a node makes a certificate for any name. Programs are let in under any name: a node cannot know those of its proxies and services.
 func Rebound(r *http.Request, password, own string) bool {
-	if password != "" || r.TLS != nil || !fromBrowser(r) {
+	if password != "" || !fromBrowser(r) {
 		return false
 	}
 	host := (&url.URL{Host: r.Host}).Hostname()

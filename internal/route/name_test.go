@@ -22,7 +22,7 @@ func TestRebound(t *testing.T) {
 		{"a browser without languages", "http://site.example", "User-Agent: Mozilla/5.0", "", true},
 
 		{"a browser with a password", "http://proxy.example", browser, "secret", false},
-		{"over HTTPS", "https://proxy.example", browser, "", false},
+		{"over HTTPS", "https://proxy.example", browser, "", true},
 		{"at the node's name", "http://FE-1:8030", browser, "", false},
 		{"at localhost", "http://localhost:8030", browser, "", false},
 		{"at an address", "http://10.0.0.1:8030", browser, "", false},

@@ -51,15 +51,18 @@ func Handshake(ctx context.Context, conn net.Conn, address string, config *tls.C
 	return secure, nil
 }
 
-// Prefer wraps a dialer for plain HTTP, so that it encrypts wherever the server can: an older node, a proxy or a load
-// balancer may not. That stops listeners, but not somebody in the middle. Loopback stays unencrypted.
-func Prefer(dial func(ctx context.Context, network, address string) (net.Conn, error)) func(ctx context.Context, network, address string) (net.Conn, error) {
+// Dialer opens a connection to host:port.
+type Dialer = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// Try wraps a dialer, so that it encrypts wherever the server can: an older node, a proxy or a load balancer may not.
+// That stops listeners, but not somebody in the middle.
+func Try(dial Dialer) Dialer {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
-		if host, _, _ := net.SplitHostPort(address); err != nil || tcp.IsLoopback(host) {
-			return conn, err
+		if err != nil {
+			return nil, err
 		}
-		handshake, cancel := context.WithTimeout(ctx, preferTime)
+		handshake, cancel := context.WithTimeout(ctx, tryTime)
 		defer cancel()
 		if secure, err := Handshake(handshake, conn, address, Unverified()); err == nil {
 			return secure, nil
@@ -68,8 +71,18 @@ func Prefer(dial func(ctx context.Context, network, address string) (net.Conn, e
 	}
 }
 
-// preferTime is how long Prefer waits for a handshake.
-const preferTime = 5 * time.Second
+// Prefer is Try, except for loopback.
+func Prefer(dial Dialer) Dialer {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		if host, _, _ := net.SplitHostPort(address); tcp.IsLoopback(host) {
+			return dial(ctx, network, address)
+		}
+		return Try(dial)(ctx, network, address)
+	}
+}
+
+// tryTime is how long Try waits for a handshake.
+const tryTime = 5 * time.Second
 
 // Unverified is the configuration of a client that was given no authority to verify its server by.
 func Unverified() *tls.Config {

@@ -112,8 +112,10 @@ type Guard struct {
 	// Rules say who may log in without a password, or send one unencrypted.
 	Rules origin.Rules
 	// Upgrading, unless it is nil, reports that a frontend may be of a release whose redirects lack the ticket that
-	// a client without a password needs.
+	// a client without a password needs. Loads are then let in from anywhere.
 	Upgrading func() bool
+	// ToolFlags lead `dorisgo sql` on this machine to the MySQL port, in the command that a refusal names.
+	ToolFlags string
 	// Logger may be nil.
 	Logger *slog.Logger
 	// Failures counts the refused logins.
@@ -205,7 +207,7 @@ func (g *Guard) check(ctx context.Context, l Login, name string, u *meta.User) (
 		right = CheckPassword(u, l.Password)
 	}
 	if right {
-		return true, cmp.Or(g.CheckOrigin(ctx, u), CheckAccount(u))
+		return true, cmp.Or(g.checkOrigin(ctx, u, l.Purpose), CheckAccount(u))
 	}
 	if g.TicketKeys != nil {
 		var valid bool

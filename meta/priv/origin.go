@@ -2,6 +2,7 @@ package priv
 
 import (
 	"context"
+	"fmt"
 	"regexp"
 
 	"dorisgo/doriserr"
@@ -18,6 +19,10 @@ func HasPassword(u *meta.User) bool { return len(u.NativeHash) > 0 || len(u.SHA2
 // CheckOrigin refuses an account without a password to the client of ctx, unless the node trusts that client.
 // LogIn calls it. So does whoever takes a token that can stand for a login for hours.
 func (g *Guard) CheckOrigin(ctx context.Context, u *meta.User) error {
+	return g.checkOrigin(ctx, u, Purpose{})
+}
+
+func (g *Guard) checkOrigin(ctx context.Context, u *meta.User, p Purpose) error {
 	if HasPassword(u) {
 		return nil
 	}
@@ -25,13 +30,15 @@ func (g *Guard) CheckOrigin(ctx context.Context, u *meta.User) error {
 	if plainName.MatchString(u.Name) {
 		name = u.Name
 	}
-	const setPassword = `dorisgo sql -e "SET PASSWORD FOR '%s' = PASSWORD('...')"`
+	setPassword := fmt.Sprintf(`dorisgo sql%s -e "SET PASSWORD FOR '%s' = PASSWORD('...')"`, g.ToolFlags, name)
 	if root := g.User(Root); u.Name == "admin" && root != nil && HasPassword(root) {
-		return doriserr.New(doriserr.AccessDenied, "Access denied for user 'admin': it has no password, and is closed since root has one. To open it, run as root: "+setPassword, name)
+		return doriserr.New(doriserr.AccessDenied, "Access denied for user 'admin': it has no password, and is closed since root has one. To open it, run as root: %s", setPassword)
 	}
-	if c := origin.From(ctx); !g.Rules.AllowPasswordless(c) && (g.Upgrading == nil || !g.Upgrading()) {
+	mayBeRedirected := p != (Purpose{}) && g.Upgrading != nil && g.Upgrading()
+	if c := origin.From(ctx); !mayBeRedirected && !g.Rules.AllowPasswordless(c) {
 		return doriserr.New(doriserr.AccessDenied, "Access denied for user '%s' from %s: an account without a password works only on the node's own machine, "+
-			"for root and the user who runs the node. As one of them, run on a frontend's machine: "+setPassword, u.Name, c.Addr, name)
+			"for root and the user who runs the node. As one of them, run on a frontend's machine: %s. Or give root a password by the key initial_root_password",
+			u.Name, c.Addr, setPassword)
 	}
 	return nil
 }

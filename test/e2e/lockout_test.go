@@ -61,8 +61,9 @@ func TestNobodyIsLockedOutForGood(t *testing.T) {
 		sql("etl@example.com", "changed", "SELECT 1", "")
 	}
 
-	sql("admin", "", "SELECT 1", "Access denied")
-	sql("admin", "lost", "ADMIN SET FRONTEND CONFIG ('skip_localhost_auth_check' = 'true')", "skip_localhost_auth_check")
+	sql("admin", "", "SELECT 1", "is closed")
+	sql("admin", "lost", "SELECT 1", "Access denied")
+	sql("root", "any", "ADMIN SET FRONTEND CONFIG ('skip_localhost_auth_check' = 'true')", "skip_localhost_auth_check")
 	sql("root", "any", "SET PASSWORD = PASSWORD('new'); ALTER USER root ACCOUNT_UNLOCK", "")
 	load("root", "lost", "Access denied")
 	load("root", "new", "")

@@ -136,6 +136,7 @@ func TestRedirectPolicy(t *testing.T) {
 			return body
 		}
 		_, location = cutTicket(location)
+		location, _, _ = strings.Cut(location, "?ticket=")
 		return strings.TrimSuffix(strings.TrimPrefix(location, "http://"), "/api/db/t/_stream_load")
 	}
 	is := func(what, got, want string) {
