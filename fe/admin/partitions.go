@@ -83,7 +83,8 @@ func (s *request) setProperties(ctx context.Context, st *ddl.AlterTableSet) erro
 		}
 	}
 	decidesWhereRowsGo := func(p ddl.Property) bool {
-		return strings.EqualFold(p.Key, "bad_rows_table") || strings.EqualFold(p.Key, "group_commit_wal_replicas")
+		key := strings.ToLower(p.Key)
+		return strings.Contains(key, "partition.") || slices.Contains([]string{"bad_rows_table", "group_commit_wal_replicas", "on_duplicate_key", "ttl"}, key)
 	}
 	if c.Props.Dynamic.Enable || slices.ContainsFunc(st.Properties, decidesWhereRowsGo) {
 		s.awaitBackends(ctx)

@@ -241,6 +241,11 @@ func (s *request) changeForLoads(ctx context.Context, commands ...meta.Command) 
 	return nil
 }
 
+// ChangeForLoads is Change for a command that decides which rows loads may store.
+func (s *Server) ChangeForLoads(ctx context.Context, user *access.User, c meta.Command) error {
+	return (&request{s, user}).changeForLoads(ctx, c)
+}
+
 // AwaitErasure follows a statement that has erased rows of a table. If backends remember rows of it, it waits until they know.
 func (s *Server) AwaitErasure(ctx context.Context, user *access.User, t *meta.Table) error {
 	if !t.HoldsSeries() {

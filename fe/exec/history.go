@@ -72,8 +72,7 @@ func (ve *viewEditor) setTTL(ctx context.Context, st *ddl.SetViewTTL) error {
 		c.History = *v.History()
 	}
 	ve.srv.Admin.WarnOfExpiringHistory(ve.user, v, st.TTL)
-	_, err = ve.srv.Admin.Change(ctx, c)
-	return err
+	return ve.srv.Admin.ChangeForLoads(ctx, ve.user, c)
 }
 
 // LoadHistory is a history.Loader: it copies an expired partition into the history of a view. ctx must have a deadline.

@@ -81,6 +81,9 @@ func (ve *viewEditor) store(ctx context.Context, st *ddl.PutView, v *meta.Table)
 			return err
 		}
 	}
+	if v.History() != nil { // loads may now store rows that the table's ttl has passed
+		return ve.srv.Admin.ChangeForLoads(ctx, ve.user, c)
+	}
 	_, err := ve.srv.Admin.Change(ctx, c)
 	return err
 }

@@ -193,13 +193,13 @@ func TestANewPageHasADeadBackendsPast(t *testing.T) {
 	created(s, "d", "k INT", `DISTRIBUTED BY HASH(k) BUCKETS 1`)
 	s.exec("INSERT INTO t VALUES (1), (2), (3)")
 	time.Sleep(time.Second) // backends report whole seconds
-	handler := locally(c.FEs[0].Node.Page())
+	handler := c.FEs[0].Node.Page()
 	for range 5 { // on a busy machine, a round may give up on a backend
 		handler.(*page.Page).Record(t.Context())
 	}
 	c.KillBackend(0)
 	c.KillBackend(1)
-	server := httptest.NewServer(handler)
+	server := httptest.NewServer(locally(handler))
 	t.Cleanup(server.Close)
 	if event := (visitor{t: t, url: server.URL}).as("root", "").await("activity", "does not answer"); !strings.Contains(event, `"loads":1,"failed":0,"rows":3`) {
 		t.Errorf("the curves lack the load: %.300s", event)
