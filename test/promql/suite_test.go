@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"log"
 	"log/slog"
+	"net"
 	"net/http/httptest"
 	"strings"
 	"testing"
@@ -22,6 +23,7 @@ import (
 	"dorisgo/fe/autotable"
 	fehttp "dorisgo/fe/http"
 	"dorisgo/fe/mysql"
+	"dorisgo/internal/origin"
 	"dorisgo/test/testcluster"
 )
 
@@ -111,7 +113,11 @@ func startCluster(t *testing.T) func(testing.TB) storage.Storage {
 		}
 	})
 	node := c.FEs[0].Node
-	server := httptest.NewServer(fehttp.New(fehttp.Options{Frontend: node.HTTPFrontend(), Direct: node.Direct(), Logger: slog.New(slog.DiscardHandler)}))
+	server := httptest.NewUnstartedServer(fehttp.New(fehttp.Options{Frontend: node.HTTPFrontend(), Direct: node.Direct(), Logger: slog.New(slog.DiscardHandler)}))
+	server.Config.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
+		return origin.With(ctx, origin.Of(c.RemoteAddr(), c.LocalAddr()))
+	}
+	server.Start()
 	t.Cleanup(server.Close)
 
 	databases := 0

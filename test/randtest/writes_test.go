@@ -20,6 +20,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	behttp "dorisgo/be/http"
+	"dorisgo/internal/origin"
 	"dorisgo/test/effort"
 	"dorisgo/test/testcluster"
 )
@@ -238,7 +239,7 @@ func (w *writer) takes(db *sql.DB, statement string, args ...any) bool {
 const syntaxError = 1064
 
 func (w *writer) loads(body string, headers []string) bool {
-	r, reply := httptest.NewRequestWithContext(w.Context(), http.MethodPut, "/api/d/t/_stream_load", strings.NewReader(body)), httptest.NewRecorder()
+	r, reply := httptest.NewRequestWithContext(origin.With(w.Context(), origin.Relayed("")), http.MethodPut, "/api/d/t/_stream_load", strings.NewReader(body)), httptest.NewRecorder()
 	r.SetBasicAuth("root", "")
 	for ; len(headers) > 0; headers = headers[2:] {
 		r.Header.Set(headers[0], headers[1])
