@@ -18,7 +18,7 @@ import (
 // TestColdManual runs docs/cold.md against the SeaweedFS that the argument names, on three backends. A backend
 // is killed while it uploads, the store stops answering, and a backend is lost with its disk.
 func TestColdManual(t *testing.T) {
-	certificates, s3 := documentedCertificates(t), freePort(t)
+	certificates, s3 := ownCertificates(t), freePort(t)
 	r := startRelay(t, s3)
 	store := startSeaweed(t, flag.Arg(0), certificates, s3)
 	t.Setenv("SSL_CERT_FILE", filepath.Join(certificates, "ca.pem"))

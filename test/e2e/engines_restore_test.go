@@ -92,7 +92,7 @@ func (c *smallCluster) job(statement string) {
 // TestColdTableLargerThanTheDisk cools and backs up a table of three times the disk, and restores it in
 // another cluster. The argument names SeaweedFS.
 func TestColdTableLargerThanTheDisk(t *testing.T) {
-	certificates, s3 := documentedCertificates(t), freePort(t)
+	certificates, s3 := ownCertificates(t), freePort(t)
 	startSeaweed(t, flag.Arg(0), certificates, s3)
 	t.Setenv("SSL_CERT_FILE", filepath.Join(certificates, "ca.pem"))
 	endpoint := fmt.Sprint("127.0.0.1:", s3)

@@ -102,7 +102,7 @@ func startSeaweed(t *testing.T, weed, certificates string, s3 int) *process {
 // TestObjectStore exports to, reads from, backs up to and restores from the SeaweedFS that the
 // argument names, over TLS with a private authority. The store is killed in the middle of each transfer.
 func TestObjectStore(t *testing.T) {
-	certificates, s3 := documentedCertificates(t), freePort(t)
+	certificates, s3 := ownCertificates(t), freePort(t)
 	r := startRelay(t, s3)
 	store := startSeaweed(t, flag.Arg(0), certificates, s3)
 	keys := fmt.Sprintf(`"s3.endpoint" = "127.0.0.1:%d", "s3.region" = "us-east-1", "s3.access_key" = "key", "s3.secret_key" = "secret"`, r.port)
