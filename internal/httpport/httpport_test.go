@@ -40,6 +40,7 @@ func serve(t *testing.T, p *Port) (dial func() net.Conn) {
 
 // get sends a request with a header of some size, and returns the answer's status and body.
 func get(c net.Conn, headerBytes int) string {
+	synctest.Wait() // until the server is idle: a deadline that it has just lifted may still strike a bufconn
 	fmt.Fprintf(c, "GET / HTTP/1.1\r\nHost: db1\r\nColumns: %s\r\n\r\n", strings.Repeat("c", headerBytes))
 	reply, err := http.ReadResponse(bufio.NewReader(c), nil)
 	if err != nil {
