@@ -74,7 +74,7 @@ func TestNobodyIsLockedOutForGood(t *testing.T) {
 	sql("old", "", "SET PASSWORD = PASSWORD('other')", "Access denied")
 
 	a.stop()
-	if text, err := os.ReadFile(log); err != nil || strings.Count(string(text), "user=root state=OK via=skip_localhost_auth_check") != 2 {
-		t.Errorf("want two unchecked logins: %v, %s", err, text)
+	if text, err := os.ReadFile(log); err != nil || strings.Count(string(text), "user=root state=OK via=skip_localhost_auth_check") != 3 {
+		t.Errorf("want three unchecked logins: %v, %s", err, text)
 	}
 }

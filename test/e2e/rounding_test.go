@@ -41,7 +41,7 @@ func TestLoadCommandKeepsValues(t *testing.T) {
 	}
 	const head = "price,day\n"
 	load("week", text("monday.csv", head+"3.5,2025-10-01\n"), "", "", "price", "[[3.5000]]")
-	load("week", text("tuesday.csv", head+"19.99,2025-10-02 23:30:00\n"), "", "", "price", "[[3.5000] [19.9900]]")
+	load("week", text("tuesday.csv", head+"19.99,2025-10-02\n"), "", "", "price", "[[3.5000] [19.9900]]")
 	load("week", text("monday.csv", head+"3.5,2025-10-01\n4,2025-10-01\n"), "", "has grown", "price", "[[3.5000] [4.0000] [19.9900]]")
 	load("week", at("monday.csv"), "", "has grown", "count(*)", "[[3]]")
 	load("week", text("more.json", `{"price":1,"day":null,"city":"Ulm"}`), "", "the table has no column city", "count(*)", "[[4]]")

@@ -151,8 +151,8 @@ var dorisDifferences = []dorisDifference{
 	{"an unsigned type and a YEAR take more than their range", func(c storedType, v sentValue, got string) bool {
 		return (strings.HasSuffix(c.name, "UNSIGNED") || c.is("YEAR")) && near(got, v.text, "1/2") && (v.text[0] == '-' || len(got) > 2)
 	}},
-	{"a YEAR of 0 is not 2000, and a load stores a YEAR of two digits as it was sent", func(c storedType, v sentValue, got string) bool {
-		return c.is("YEAR") && near(got, v.text, "1/2") && (got == "0" || v.loaded)
+	{"a YEAR of 0 is not 2000", func(c storedType, v sentValue, got string) bool {
+		return c.is("YEAR") && near(got, v.text, "1/2") && got == "0"
 	}},
 	{"an integer gets the digits that a DOUBLE was written with, or the other neighbour of its half", func(c storedType, v sentValue, got string) bool {
 		return c.is("BIGINT", "LARGEINT") && v.isFloat() && near(got, v.text, "1/2")
