@@ -55,7 +55,7 @@ const (
 	rightPort = "a frontend takes calls on rpc_port, a backend on be_port"
 	// noService is how a dialer recognizes a node of an older release, so the text must stay.
 	noService = "there is no service %q on that port"
-	noTLS     = "the cluster encrypts all connections between nodes, and this node does not: upgrade it"
+	noTLS     = "the cluster encrypts all connections between nodes, and this node does not: start a newer build"
 )
 
 // hello is what the dialer says.
@@ -301,7 +301,7 @@ func (s *Self) serverHandshake(conn net.Conn, serves func(service string) bool) 
 	s.noteEpoch(self, o.hello.Identity)
 	w := o.hello.answer(self, serves)
 	if o.secret == nil && s.onlyTLS.Load() {
-		w = welcome{Refused: noTLS}
+		w = welcome{Refused: noTLS, OtherCluster: o.hello.Service == RegisterService} // so that a backend of 0.8.0 gives up
 	}
 	w.UUID, w.Nonce = self.UUID, nonce()
 	w.Compression = o.hello.compressionFor(s.zone())
