@@ -62,15 +62,15 @@ type workload struct {
 	cells   cells
 	// good and bad are the rows of the contract's clients.
 	good, bad *ledger
-	// aging has the rows of the table with a ttl.
-	aging *ledger
+	// aging has the rows of the table with a ttl, and direct those of direct writes.
+	aging, direct *ledger
 }
 
 func startWorkload(tb testing.TB, c *cluster, seed uint64) *workload {
 	tb.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	tb.Cleanup(cancel)
-	w := &workload{ledger: newLedger(), good: newLedger(), bad: newLedger(), aging: newLedger(), stop: cancel, cells: cells{bounds: map[cell]bounds{}}}
+	w := &workload{ledger: newLedger(), good: newLedger(), bad: newLedger(), aging: newLedger(), direct: newLedger(), stop: cancel, cells: cells{bounds: map[cell]bounds{}}}
 	number := 0
 	next := func() (r *rand.Rand, first int64) {
 		number++
@@ -81,6 +81,10 @@ func startWorkload(tb testing.TB, c *cluster, seed uint64) *workload {
 			r, first := next()
 			w.wg.Go(func() { w.client(ctx, g, g.make(c), r, first) })
 		}
+	}
+	for _, p := range directProtocols {
+		r, first := next()
+		w.wg.Go(func() { w.loadDirect(ctx, c, p, r, first) })
 	}
 	for i := range 2 {
 		r, first := next()

@@ -28,6 +28,7 @@
 //   - move amounts between two tables in BEGIN ... COMMIT, whose sum must never change;
 //   - repeat loads with their tokens after 3 s without an answer, read each row back at once,
 //     and find each bad row in $rejected once;
+//   - repeat direct writes in all four protocols until they get an answer, and find each row once;
 //   - send fresh and expired rows to a table with a ttl, whose view must keep each in its history or the table;
 //   - check that each FE has all rows that another has shown or acknowledged as visible.
 //

@@ -87,7 +87,7 @@ func (c *cluster) judge(w *workload) {
 			return err
 		}
 		rows = len(ids)
-		return errors.Join(w.verdict(table, ids), c.checkKeys(ctx, w), c.checkContract(ctx, w), c.checkAging(ctx, w))
+		return errors.Join(w.verdict(table, ids), c.checkKeys(ctx, w), c.checkContract(ctx, w), c.checkAging(ctx, w), c.checkDirect(ctx, w))
 	}))
 	took := time.Since(start).Round(time.Millisecond)
 	c.must(c.compareReplicas(c.ctx))

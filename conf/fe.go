@@ -89,7 +89,7 @@ type FE struct {
 	_ struct{} `section:"Loads and transactions"`
 
 	StreamKeep     Int  `key:"streaming_label_keep_max_second" default:"43200" range:"1..2147483647" mutable:"cluster" doc:"how long labels of finished Stream Loads and INSERTs are remembered, in seconds; a group's label stays as long as its WAL"`
-	LabelNum       Int  `key:"label_num_threshold" default:"2000" range:"1..10000000" mutable:"cluster" doc:"how many labels of finished loads a database remembers. The limit applies separately to labels that clients chose and to labels that dorisgo generated"`
+	LabelNum       Int  `key:"label_num_threshold" default:"2000" range:"1..10000000" mutable:"cluster" doc:"how many finished loads a database lists, separately for labels that clients chose and labels that dorisgo generated. The chosen label of an older load stays in use"`
 	MaxTxns        Int  `key:"max_running_txn_num_per_db" default:"10000" range:"1..1000000" mutable:"cluster" doc:"maximum number of running transactions in a database; the groups of async_mode do not count"`
 	Precommit      Int  `key:"stream_load_default_precommit_timeout_second" default:"3600" range:"1..2147483647" mutable:"cluster" doc:"how long a Stream Load that was pre-committed with two_phase_commit waits for its second phase before it is aborted, in seconds"`
 	LostHeartbeat  Int  `key:"abort_txn_after_lost_heartbeat_time_second" default:"300" range:"1..86400" mutable:"cluster" doc:"how long a backend may be silent before the transactions that it runs are aborted, in seconds. The groups of async_mode are never aborted this way"`

@@ -18,6 +18,7 @@ import (
 	"dorisgo/internal/route"
 	"dorisgo/load/record"
 	"dorisgo/meta/priv"
+	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/ddl"
 )
@@ -109,7 +110,26 @@ func (rt *Route) serve(ctx context.Context, n *Node, r *http.Request, h *bepb.Di
 	if ddl.CheckDatabaseName(h.Db) != nil {
 		return nil, invalid("%.80q cannot name a database: a name has 1 to 64 bytes", h.Db)
 	}
+	var err error
+	if h.Token, err = tokenOf(r.Header); err != nil {
+		return nil, err
+	}
 	return n.Write(ctx, h, body)
+}
+
+// tokenOf returns the key of a request's token, or 0.
+func tokenOf(header http.Header) (uint64, error) {
+	text := cmp.Or(header.Get("Group_commit_token"), header.Get("Idempotency-Key"))
+	number, err := strconv.ParseInt(cmp.Or(header.Get("Group_commit_token_number"), "1"), 10, 64)
+	switch {
+	case text == "" && header["Group_commit_token"] == nil && header["Idempotency-Key"] == nil:
+		return 0, nil
+	case text == "" || len(text) > txn.MaxTokenText:
+		return 0, invalid("a group_commit_token or Idempotency-Key must have 1 to %d bytes", txn.MaxTokenText)
+	case err != nil || number < 1:
+		return 0, invalid("group_commit_token_number must be a positive integer")
+	}
+	return txn.TokenKey(text, number), nil
 }
 
 func (n *Node) logIn(ctx context.Context, r *http.Request) (user string, err error) {
@@ -195,6 +215,8 @@ func statusOf(err error) int {
 		return http.StatusRequestEntityTooLarge
 	case doriserr.BadProperty, doriserr.DataQuality:
 		return http.StatusBadRequest
+	case doriserr.TokenUsed:
+		return http.StatusUnprocessableEntity
 	}
 	return http.StatusServiceUnavailable
 }

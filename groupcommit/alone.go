@@ -8,7 +8,6 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
-	"dorisgo/meta/txn"
 )
 
 // AddAlone gives a load a group of its own, in sync mode: for one that is larger
@@ -106,6 +105,7 @@ func (t *table) joinAlone(ctx context.Context, l *Load, next Stream, written fun
 	o := t.newOpening(l.Table, false)
 	o.waiters, o.loads, o.reason, o.sealedAt = 1, 1, SealBytes, time.Now()
 	o.seen.put(l.id(), place{group: o.number})
+	token, final, parts, beginBy := l.Token, l.Final, l.Parts, l.BeginBy
 	t.m.wg.Go(func() {
 		o.err = o.begin()
 		close(o.ready)
@@ -113,14 +113,20 @@ func (t *table) joinAlone(ctx context.Context, l *Load, next Stream, written fun
 			o.abandon()
 			return
 		}
-		o.commitStream(ctx, l.token(), l.BeginBy, next, written)
+		o.commitStream(ctx, beginBy, next, written, func() {
+			if final != nil {
+				token = final()
+			}
+			o.tokens.add(token, 0, int(o.rows))
+			o.tokens.addParts(parts, 0)
+		})
 	})
 	return joined{g: o.group, key: l.Token.Key}, o, nil
 }
 
 // commitStream is run for a batch of one load, whose blocks come from next. It calls written
-// when it needs them no more.
-func (b *batch) commitStream(ctx context.Context, token func() txn.Token, beginBy int64, next Stream, written func()) {
+// when it needs them no more, and addTokens if it has got them all.
+func (b *batch) commitStream(ctx context.Context, beginBy int64, next Stream, written, addTokens func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(b.t.m.ctx, cancel)()
@@ -138,7 +144,7 @@ func (b *batch) commitStream(ctx context.Context, token func() txn.Token, beginB
 		}
 		w, err := b.t.m.sink.WriteStream(ctx, b.txn, b.tbl, counted)
 		if err == nil {
-			b.tokens.add(token(), 0, int(b.rows))
+			addTokens()
 		}
 		return w, err
 	})

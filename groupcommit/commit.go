@@ -84,6 +84,7 @@ func (b *batch) run() {
 	if b.log != nil {
 		b.log.Seal()
 	}
+	b.mergeRepeats()
 	if ended := b.draft != nil && b.commitDraft(); ended {
 		return
 	}

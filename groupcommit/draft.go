@@ -26,7 +26,7 @@ type Drafts interface {
 	// It must not wait.
 	MayDraft(t *meta.Table) (nowFSM int64, ok bool)
 	// CommitGroup writes and commits a draft. After any error, the group must begin: see FailedDraft.
-	CommitGroup(ctx context.Context, d txn.Draft, t *meta.Table, rows *block.Block) (Txn, Outcome, error)
+	CommitGroup(ctx context.Context, d txn.Draft, t *meta.Table, rows *block.Block, derived txn.Tokens) (Txn, Outcome, error)
 	// BeginLate is Sink.Begin for a group that has its rows already. It follows changes of the table.
 	BeginLate(ctx context.Context, r BeginRequest) (Txn, error)
 }
@@ -68,8 +68,8 @@ type draft struct {
 	findable  bool
 }
 
-// addDraft makes a draft the spare group, if the table and the load allow it. A token needs a transaction
-// that look-ups by that token find. t.mu is held.
+// addDraft makes a draft the spare group, if the table and the load allow it. A client's token needs a
+// transaction that look-ups by that token find. t.mu is held.
 func (t *table) addDraft(l *Load, k key, now time.Time) bool {
 	if k.async || l.Token.Key != 0 {
 		return false
@@ -137,7 +137,7 @@ func (g *group) unknown() error {
 // its rows must be written again.
 func (b *batch) commitDraft() (ended bool) {
 	m := b.t.m
-	tx, out, err := m.opts.Drafts.CommitGroup(m.ctx, b.draft.Draft, b.tbl, b.blk)
+	tx, out, err := m.opts.Drafts.CommitGroup(m.ctx, b.draft.Draft, b.tbl, b.blk, cmp.Or(b.tokens.claim(), &txn.Claim{}).Derived)
 	if err != nil {
 		out.State = txn.Committed
 		if tx, err = b.beginAfter(DraftFailure(err, b.draft.MadeFSM)); err != nil {

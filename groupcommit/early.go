@@ -126,7 +126,7 @@ func (q *queue) followIfBusy() {
 	if q.async || q.draft != nil || !regular || q.sealedAt.Sub(q.t.syncLane.sealed) >= busyFor {
 		return
 	}
-	if _, may := q.t.mayDraft(q.tbl); !may || len(q.tokens.loads) > 0 {
+	if _, may := q.t.mayDraft(q.tbl); !may || q.tokens.given {
 		q.follow()
 	}
 }

@@ -9,11 +9,14 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit/wal"
+	"dorisgo/internal/buffer"
 )
 
 // queue is a group that takes loads. table.mu guards it, its batch included: that is
 // what the loads are gathered in.
 type queue struct {
+	// part is where enqueue cuts out rows.
+	part *block.Block
 	*batch
 	key    key
 	closes time.Time // see opening
@@ -105,7 +108,7 @@ func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
 	}
 	var p *wal.Pending
 	if err == nil && q.log != nil {
-		p, err = q.log.Enqueue(l.id(), l.Rows, l.Encoded)
+		p, err = q.enqueue(l, before)
 	}
 	if err != nil {
 		q.blk.Truncate(before)
@@ -120,6 +123,7 @@ func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
 	}
 	q.seen.put(l.id(), place{q.number, l.Rows})
 	q.tokens.add(l.Token, before, l.Rows)
+	q.tokens.addParts(l.Parts, before)
 	q.rows += int64(l.Rows)
 	q.grow(q.t.m, l.bytes())
 	q.lastLoad = now
@@ -155,6 +159,31 @@ func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
 		q.sealEarly()
 	}
 	return p, nil
+}
+
+// enqueue logs a load whose rows are in the block from row first on. Each part gets a record under its own token, so
+// that a replay can leave it out.
+func (q *queue) enqueue(l *Load, first int) (*wal.Pending, error) {
+	switch len(l.Parts) {
+	case 0:
+		return q.log.Enqueue(l.id(), l.Rows, l.Encoded)
+	case 1:
+		return q.log.Enqueue(l.Parts[0].Token.RequestID(), l.Rows, l.Encoded)
+	}
+	if q.part == nil {
+		q.part = block.New(q.blk.Types())
+	}
+	records, room := make([]wal.Record, len(l.Parts)), buffer.Get(2*int(l.bytes()))
+	defer room.Release()
+	rest := room.B
+	for i, p := range l.Parts {
+		q.part.Reset()
+		q.part.AppendRange(q.blk, first, first+p.Rows)
+		encoded := block.AppendEncoded(rest, q.part)
+		records[i] = wal.Record{RequestID: p.Token.RequestID(), Rows: p.Rows, Encoded: encoded}
+		rest, first = encoded[len(encoded):], first+p.Rows
+	}
+	return q.log.EnqueueAll(records...)
 }
 
 // copyRows adds a load's rows to the block; after an error some may be there.

@@ -38,6 +38,8 @@ type tokens struct {
 	loads []tokenLoad
 	// omitted has the repeats that were left out, without Tokens.
 	omitted txn.Claim
+	// given says that a client gave one of the tokens.
+	given bool
 }
 
 type tokenLoad struct {
@@ -48,8 +50,55 @@ type tokenLoad struct {
 // add notes a load, unless it has no token.
 func (k *tokens) add(t txn.Token, first, rows int) {
 	if t != (txn.Token{}) {
-		k.loads = append(k.loads, tokenLoad{t, first, rows})
+		k.loads, k.given = append(k.loads, tokenLoad{t, first, rows}), k.given || !t.Derived
 	}
+}
+
+func (k *tokens) addParts(parts []Part, first int) {
+	for _, p := range parts {
+		k.add(p.Token, first, p.Rows)
+		first += p.Rows
+	}
+}
+
+// without returns the tokens and the numbers of the rows, of total, that remain when some loads are cut out.
+func (k *tokens) without(total int, cut func(txn.Token) bool) (next tokens, keep []int32) {
+	from := 0 // the rows before it are in keep, or cut out
+	keepUpTo := func(end int) {
+		for ; from < end; from++ {
+			keep = append(keep, int32(from))
+		}
+	}
+	for _, l := range k.loads {
+		keepUpTo(l.first)
+		if cut(l.token) {
+			from += l.rows
+		} else {
+			next.add(l.token, len(keep), l.rows)
+		}
+	}
+	keepUpTo(total)
+	return next, keep
+}
+
+// mergeRepeats keeps only the first of a sealed group's parts with one token, as a replay of its WAL would.
+func (b *batch) mergeRepeats() {
+	if len(b.tokens.loads) < 2 {
+		return
+	}
+	seen := make(map[txn.Token]bool, len(b.tokens.loads))
+	isRepeat := func(t txn.Token) bool {
+		known := seen[t]
+		seen[t] = true
+		return known && t.Derived
+	}
+	if !slices.ContainsFunc(b.tokens.loads, func(l tokenLoad) bool { return isRepeat(l.token) }) {
+		return
+	}
+	clear(seen)
+	next, keep := b.tokens.without(int(b.rows), isRepeat)
+	b.t.m.counters.LeftOut.Add(int64(len(b.tokens.loads) - len(next.loads)))
+	b.tokens, b.blk, b.rows = next, b.blk.Gather(keep), int64(len(keep))
 }
 
 // claim is what the commit says, nil if no load had a token.
@@ -59,7 +108,7 @@ func (k *tokens) claim() *txn.Claim {
 	}
 	c := k.omitted
 	for _, l := range k.loads {
-		c.Tokens = c.Tokens.Append(l.token)
+		c.Add(l.token)
 	}
 	return &c
 }
@@ -76,25 +125,16 @@ func (g *group) leaveOut(err error, k *tokens, blk *block.Block, total int) (res
 	for i := range taken.Holders {
 		holders[taken.Holders[i].Key] = &taken.Holders[i]
 	}
-	next := tokens{omitted: k.omitted}
-	next.omitted.Holders = slices.Clip(next.omitted.Holders)
-	var keep []int32
-	from := 0 // the rows before it are in keep, or left out
-	keepUpTo := func(end int) {
-		for ; from < end; from++ {
-			keep = append(keep, int32(from))
+	omitted := k.omitted
+	omitted.Holders = slices.Clip(omitted.Holders)
+	next, keep := k.without(total, func(t txn.Token) bool {
+		h := holders[t.Key]
+		if h != nil {
+			omitted.LeaveOut(h)
 		}
-	}
-	for _, l := range k.loads {
-		keepUpTo(l.first)
-		if h := holders[l.token.Key]; h != nil {
-			next.omitted.LeaveOut(h)
-			from += l.rows
-		} else {
-			next.add(l.token, len(keep), l.rows)
-		}
-	}
-	keepUpTo(total)
+		return h != nil
+	})
+	next.omitted = omitted
 	if len(keep) == total || blk == nil && len(keep) > 0 {
 		return nil, 0, false
 	}

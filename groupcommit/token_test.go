@@ -370,7 +370,7 @@ func TestARetryOutlivesADyingUpload(t *testing.T) {
 			n := start(t, vfs.NewMem(), f, nil)
 			defer n.end()
 			upload := func(next Stream) error {
-				_, err := n.AddAlone(t.Context(), &Load{Table: tb, RequestID: newRequest(int64(token.Key) * time.Now().UnixNano()), Token: token, Sum: func() uint32 { return 9 }}, next)
+				_, err := n.AddAlone(t.Context(), &Load{Table: tb, RequestID: newRequest(int64(token.Key) * time.Now().UnixNano()), Token: token, Final: func() txn.Token { return txn.Token{Key: token.Key, Sum: 9} }}, next)
 				return err
 			}
 			var wg sync.WaitGroup

@@ -27,11 +27,13 @@ type Load struct {
 	// RequestID is the same on every repeat of one request and on no other.
 	RequestID [16]byte
 	// Token, unless it is zero, takes the place of RequestID, on all backends.
-	// That of a stream lacks its Sum until the stream has ended; then Sum returns it.
+	// A stream has only its Key, or no token yet, until it has ended; then Final returns the token.
 	// BeginBy is for Txn.Admits.
 	Token   txn.Token
-	Sum     func() uint32
+	Final   func() txn.Token
 	BeginBy int64
+	// Parts, unless it is nil, divides all rows among requests with derived tokens. Only the commit finds their repeats.
+	Parts []Part
 	// Encoded are the rows in the block codec, exactly Rows of them. Add does
 	// not keep it.
 	Encoded []byte
@@ -49,28 +51,30 @@ type Load struct {
 	Joined func()
 }
 
+// Part is the rows of one request within a Load. Its Token is derived, or zero.
+type Part struct {
+	Token txn.Token
+	Rows  int
+}
+
 // id is what the load's repeats are found by. A stream's are found by its commit alone.
 func (l *Load) id() [16]byte {
-	if l.Token.Key != 0 && l.Sum == nil {
+	if l.Token.Key != 0 && l.Final == nil {
 		return l.Token.RequestID()
 	}
 	return l.RequestID
 }
 
-// token returns the whole token once the load's rows have been read.
-func (l *Load) token() func() txn.Token {
-	t, sum := l.Token, l.Sum
-	return func() txn.Token {
-		if sum != nil {
-			t.Sum = sum()
-		}
-		return t
-	}
-}
-
 // check keeps a value that no replay or replica would read out of a group. Encoded rows are
 // checked as they are decoded.
 func (l *Load) check() error {
+	left := l.Rows
+	for _, p := range l.Parts {
+		left -= p.Rows
+	}
+	if l.Parts != nil && left != 0 {
+		return doriserr.New(doriserr.Corrupt, "the load has %d rows, and its parts have %d", l.Rows, l.Rows-left)
+	}
 	if l.Block != nil {
 		if err := l.Block.Check(); err != nil {
 			return doriserr.Wrap(doriserr.Corrupt, err, "cannot read the load's rows")

@@ -128,6 +128,7 @@ func (s *State) newPartitions(old []*Partition, epoch uint64) []*Partition {
 
 // putTable puts a table object into the State.
 func (s *State) putTable(t *Table) {
+	s.forgetDerivedBefore(t)
 	s.tables[t.ID] = t
 	s.place(t)
 }
@@ -139,6 +140,7 @@ func (s *State) putKept(t *Table) {
 		s.putTable(t)
 		return
 	}
+	s.forgetDerivedBefore(t)
 	r = new(*r)
 	r.Table, s.recycled[t.ID] = t, r
 	s.place(t)

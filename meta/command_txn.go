@@ -42,7 +42,7 @@ var txnCommands = []*commandType{
 				LoadedRows: c.LoadedRows, FilteredRows: c.FilteredRows, TwoPhase: c.TwoPhase,
 				PrecommitTimeoutMs: c.PrecommitTimeoutMs, Lost: c.Lost, Bases: each(c.Bases, baseToPB),
 				CopiedShadow: c.Copied.ShadowID, CopiedTablet: c.Copied.TabletID, CopiedMore: c.Copied.More,
-				Tokens: c.Claim.Tokens, Repeats: c.Claim.Repeats, Holders: c.Claim.Holders,
+				Tokens: c.Claim.Tokens, Derived: c.Claim.Derived, Repeats: c.Claim.Repeats, Holders: c.Claim.Holders,
 				Small: c.Small, Name: namingToPB(c.Name), Next: idToPB(c.Next), Draft: draftToPB(c.Draft), Partial: c.Partial,
 			}
 			if c.Progress != nil {
@@ -56,7 +56,7 @@ var txnCommands = []*commandType{
 				LoadedRows: p.LoadedRows, FilteredRows: p.FilteredRows, TwoPhase: p.TwoPhase,
 				PrecommitTimeoutMs: p.PrecommitTimeoutMs, Lost: p.Lost, Bases: each(p.Bases, baseFromPB),
 				Copied: Copied{p.CopiedShadow, p.CopiedTablet, p.CopiedMore},
-				Claim:  txn.Claim{Tokens: p.Tokens, Repeats: p.Repeats, Holders: p.Holders},
+				Claim:  txn.Claim{Tokens: p.Tokens, Derived: p.Derived, Repeats: p.Repeats, Holders: p.Holders},
 				Small:  p.Small, Name: namingFromPB(p.Name), Next: idFromPB(p.Next), Draft: draftFromPB(p.Draft), Partial: p.Partial,
 			}
 			if p.Progress != nil {
@@ -329,6 +329,7 @@ func (s *State) commit(c *txn.Commit) (Result, error) {
 			s.noteFound(t)
 		}
 		if err == nil {
+			s.forgetDerivedAfter(table, t, c)
 			s.forgetSeries(table, t, c.Partitions)
 		}
 		return txnResult(t), err

@@ -37,6 +37,7 @@ func (s *State) commitDraft(c *CommitTxn) (Result, error) {
 	}
 	res, err := s.commit(&txn.Commit{
 		TxnID: d.ID, Owner: t.Owner, Partitions: s.present(c.Partitions), LoadedRows: c.LoadedRows, Small: c.Small, Partial: c.Partial, WallMs: c.WallMs,
+		Claim: txn.Claim{Derived: c.Claim.Derived},
 	})
 	if err != nil {
 		s.book.Withdraw(t.ID)

@@ -102,6 +102,7 @@ import (
 //   - an overwrite has no rows for a period that the history of a view has;
 //   - a SUM column is widened without a rewrite, and one of FLOAT may become DOUBLE;
 //   - a transaction may have DELETEs by predicate, in the same version as its rows;
+//   - a commit may have derived tokens, and a label outlives its transaction;
 //   - all nodes have a cluster token and encrypt, and backends check where a login comes from.
 var FeatureLevel = 8 + uint32(len(trial))
 
@@ -208,6 +209,9 @@ func (s *State) MayPropose(c Command) error {
 		}
 		if c.Partial && s.featureLevel < PartialLevel {
 			return doriserr.New(doriserr.Unsupported, "a commit that passes no group needs feature level %d, and this cluster is at %d", PartialLevel, s.featureLevel)
+		}
+		if len(c.Claim.Derived) > 0 && s.featureLevel < RetryLevel {
+			return doriserr.New(doriserr.Unsupported, "a derived token needs feature level %d, and this cluster is at %d", RetryLevel, s.featureLevel)
 		}
 		if c.Progress != nil {
 			return s.CheckRoutineLoads()

@@ -5,6 +5,9 @@ import (
 	"dorisgo/meta/txn"
 )
 
+// RetryLevel is the feature level from which a commit may have derived tokens, and a label outlives its transaction.
+const RetryLevel = 8
+
 // CheckToken is the first check of a load with a token
 // (docs/internals/protocol/groups.md#tokens-at-commit). stored is set if its rows are visible
 // already. Otherwise the load continues, in a transaction that begins by the FSM time beginBy. An
@@ -26,8 +29,26 @@ func (s *State) CheckToken(tableID int64, t txn.Token) (stored *txn.Holder, begi
 
 // TakenTokens explains txn.ErrTokensTaken: the holders of those tokens that a transaction
 // cannot commit.
-func (s *State) TakenTokens(t *txn.Txn, tokens txn.Tokens) []txn.Holder {
-	return s.book.Taken(t, tokens, placement{s})
+func (s *State) TakenTokens(t *txn.Txn, c *txn.Claim) []txn.Holder {
+	return s.book.Taken(t, c, placement{s})
+}
+
+// forgetDerivedAfter follows a commit into a table that may have removed rows, or whose own rows may be gone: a DROP PARTITION
+// takes those of the groups that began before it.
+func (s *State) forgetDerivedAfter(table *Table, t *txn.Txn, c *txn.Commit) {
+	removes := hasPredicate(c.Partitions) || t.IsLease() && len(c.Partitions) > 0
+	if removes || len(c.Claim.Derived) > 0 && (t.DroppedRows > 0 || t.TableEpoch < table.Epoch) {
+		for _, use := range t.Tables() {
+			s.book.ForgetDerived(use.TableID)
+		}
+	}
+}
+
+// forgetDerivedBefore precedes a change of a table, which may drop or replace partitions.
+func (s *State) forgetDerivedBefore(next *Table) {
+	if old := s.GroupTable(next.ID); old != nil && s.book.HasDerived(next.ID) && except(old.Partitions, next.Partitions) != nil {
+		s.book.ForgetDerived(next.ID)
+	}
 }
 
 // TokenHeldBy are the commits that have a token's key in a table, oldest first.

@@ -107,6 +107,7 @@ func (p *tablePart) open(mode meta.CommitMode) (*partSource, error) {
 // runLoad makes one attempt to store the part's rows.
 func (p *tablePart) runLoad(ctx context.Context, mode meta.CommitMode) error {
 	d, err := p.open(mode)
+	d.options.Token = p.token()
 	switch {
 	case err != nil:
 	case ctx.Err() == nil && p.mayShare(mode):

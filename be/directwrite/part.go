@@ -67,11 +67,11 @@ func (p *tablePart) readsTable() bool {
 
 func (p *tablePart) mayLease() bool { return p.s.writer.Sink.FeatureLevel() >= write.LeaseLevel }
 
-// asRetryable gives err a kind for which the client is told to retry.
+// asRetryable gives err a kind for which the client is told to retry, unless its token belongs to other rows.
 func asRetryable(p *tablePart, err error) error {
-	kind := doriserr.NotAdmitted
-	if doriserr.Is(err, doriserr.OverQuota) {
-		kind = doriserr.OverQuota
+	kind := doriserr.KindOf(err)
+	if kind != doriserr.OverQuota && kind != doriserr.TokenUsed {
+		kind = doriserr.NotAdmitted
 	}
 	return doriserr.New(kind, "cannot write to table %s: %s", p.table.Name, err)
 }
@@ -138,9 +138,19 @@ func (p *tablePart) bindTo(t *meta.Table) {
 	}
 }
 
-// getsKeyedTable reports whether the part's table is still to be made, and needs a key for updates.
+// getsKeyedTable reports whether the part's table is still to be made, and its documents are found by their ids.
 func (p *tablePart) getsKeyedTable() bool {
-	return p.stored.ID == 0 && p.table.Has(record.Update) && p.mayLease()
+	return p.stored.ID == 0 && p.mayLease() && slices.ContainsFunc(p.rows, func(i int32) bool {
+		row := &p.records.Rows[i]
+		return row.Action != record.Delete && p.records.HasID(row)
+	})
+}
+
+// keysByTime reports whether such a table needs partitions for its database's ttl, and so has the time in its key
+// too. An update or a delete could not find its row there.
+func (p *tablePart) keysByTime() bool {
+	db, ok := p.s.writer.Tables.Catalog.Database(p.head.Db)
+	return ok && db.TTL != "" && !p.table.Has(record.Update) && !p.table.Has(record.Delete) && p.s.writer.Sink.FeatureLevel() >= meta.RetryLevel
 }
 
 // rejectActions marks the actions that cannot find their rows as bad.
@@ -199,7 +209,12 @@ func (p *tablePart) request(mostColumns int, claims bool) *fepb.EnsureTableReque
 	if p.getsKeyedTable() {
 		key := []*fepb.WantedColumn{{Name: record.IDColumn, Type: "VARCHAR(512)"}, {Name: record.IndexColumn, Type: "VARCHAR(255)"}}
 		rest := slices.DeleteFunc(r.Columns, func(c *fepb.WantedColumn) bool { return c.Name == record.IDColumn })
-		r.Columns, r.KeyColumns, r.Time = append(key, rest...), int32(len(key)), ""
+		r.Columns, r.KeyColumns = append(key, rest...), int32(len(key))
+		if r.Unique = p.keysByTime(); r.Unique {
+			r.KeyColumns++
+		} else {
+			r.Time = ""
+		}
 	}
 	return r
 }

@@ -67,7 +67,7 @@ type sharer struct {
 // mayShare reports whether the part's first load is a small one that treats each row by itself. A part that is
 // known to have a bad row stays out too, since its batch would fail.
 func (p *tablePart) mayShare(mode meta.CommitMode) bool {
-	if mode == meta.OffMode || p.begun || p.refusal != "" || p.convertedBytes() > maxSharedPart || p.readsTable() || p.needsNewKeys() {
+	if mode == meta.OffMode || p.head.Token != 0 || p.begun || p.refusal != "" || p.convertedBytes() > maxSharedPart || p.readsTable() || p.needsNewKeys() {
 		return false
 	}
 	isBad := func(i int32) bool {

@@ -41,8 +41,9 @@ type Load struct {
 	group   write.GroupLoad
 	// onlyNew says that the load must check its keys.
 	onlyNew bool
-	// sharers counts the members of a shared load after the first.
+	// sharers counts the members of a shared load after the first. parts has all, once any has a derived token.
 	sharers int
+	parts   []groupcommit.Part
 }
 
 // KeptMapping keeps a mapping for later loads that have the same options. Its zero value is empty.
@@ -182,8 +183,11 @@ func (l *Load) writeGrouped(ctx context.Context, async bool, whySync groupcommit
 	if err != nil {
 		return err
 	}
+	if !complete && l.sharers > 0 { // the members' tokens are not known yet
+		return errNotShareable
+	}
 	g := &l.group
-	*g = write.GroupLoad{Table: l.Plan.Table, RequestID: l.id, Token: l.Token, Switched: whySync, Sharers: l.sharers}
+	*g = write.GroupLoad{Table: l.Plan.Table, RequestID: l.id, Token: l.Token, Switched: whySync, Sharers: l.sharers, Parts: l.parts}
 	g.Urgent, g.Forward = l.Urgent, l.Forward
 	if complete {
 		if err := l.bad.check(src.rows); err != nil {

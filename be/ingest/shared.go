@@ -5,8 +5,11 @@ import (
 	"crypto/rand"
 	"errors"
 	"io"
+	"slices"
 
+	"dorisgo/be/write"
 	"dorisgo/doriserr"
+	"dorisgo/groupcommit"
 	"dorisgo/load"
 	"dorisgo/meta"
 	"dorisgo/sql/partition"
@@ -21,8 +24,8 @@ type Member struct {
 // errNotShareable stops a shared load before it has stored anything.
 var errNotShareable = errors.New("a member must run alone")
 
-// RunShared takes the place of Run for small group loads into t that have the same user, options and mapping, and whose
-// privileges are checked. Their rows form one block, which joins a group as one load. Each member keeps its own Result.
+// RunShared takes the place of Run for small group loads into t that have the same user, options and mapping, no client's
+// token, and whose privileges are checked. Their rows form one block, which joins a group as one load. Each member keeps its own Result.
 //
 // If handled is false, nothing is stored or logged, and each member must Run alone. That is the way out of all that
 // concerns only some members: a bad row, a new partition, or Options.StoreRows. Otherwise err is the outcome of all.
@@ -30,11 +33,12 @@ func RunShared(ctx context.Context, t *meta.Table, members []Member) (handled bo
 	first := members[0].Load
 	shared := &Load{p: first.p, Request: first.Request, Result: first.Result, sharers: len(members) - 1}
 	shared.Options = new(*first.Options)
+	shared.Token = write.Token{}
 	rand.Read(shared.id[:])
 	for _, m := range members[1:] {
 		shared.Length += m.Load.Length
 	}
-	src := &sharedSource{table: t, members: members}
+	src := &sharedSource{load: shared, table: t, members: members}
 	err = shared.Run(ctx, src)
 	if !src.decoded || doriserr.Decided(err) || doriserr.Is(err, doriserr.OutOfRange) {
 		return false, nil
@@ -51,6 +55,7 @@ func RunShared(ctx context.Context, t *meta.Table, members []Member) (handled bo
 // sharedSource decodes one member after the other. Each has a load.Rows of its own, and so its own counts and warnings.
 // It implements Source, load.Decoder and load.ErrorSink.
 type sharedSource struct {
+	load    *Load
 	table   *meta.Table
 	members []Member
 	// next is the member to decode. decoded says that all rows are good, and may have been stored.
@@ -103,5 +108,17 @@ func (s *sharedSource) Decode(all *load.Rows, maxBytes int) error {
 		}
 	}
 	s.decoded = true
+	s.divide()
 	return io.EOF
+}
+
+// divide tells the shared load which rows have which derived token.
+func (s *sharedSource) divide() {
+	if !slices.ContainsFunc(s.members, func(m Member) bool { return m.Load.Token.Derive != nil }) {
+		return
+	}
+	s.load.parts = make([]groupcommit.Part, len(s.members))
+	for i, m := range s.members {
+		s.load.parts[i] = groupcommit.Part{Token: m.Load.Token.Final(), Rows: int(m.Load.reader.rows.Counts().Loaded)}
+	}
 }

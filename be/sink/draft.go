@@ -56,7 +56,7 @@ func (s *Sink) AwaitBegun(ctx context.Context, tableID int64, wait time.Duration
 //
 // After any error, each load must begin a transaction under its request id. That begin finds the draft if it was
 // committed, and otherwise keeps it from ever being committed: see groupcommit.FailedDraft.
-func (s *Sink) CommitDraft(ctx context.Context, d txn.Draft, t *meta.Table, rows *block.Block, wait time.Duration) (Txn, Outcome, error) {
+func (s *Sink) CommitDraft(ctx context.Context, d txn.Draft, t *meta.Table, rows *block.Block, derived txn.Tokens, wait time.Duration) (Txn, Outcome, error) {
 	now, _ := s.Catalog.TableByID(t.ID)
 	if now == nil || now.Epoch != t.Epoch || now.SchemaVersion != t.SchemaVersion {
 		return Txn{}, Outcome{}, doriserr.New(doriserr.SchemaChanged, "table %s has changed", t.Name)
@@ -75,7 +75,7 @@ func (s *Sink) CommitDraft(ctx context.Context, d txn.Draft, t *meta.Table, rows
 	w, err := s.Write(writing, tx, now, rows, false)
 	if err == nil {
 		s.notePace(now.ID, w)
-		reply, err = s.askForDraft(ctx, &d, w, min(wait, draftWait/2))
+		reply, err = s.askForDraft(ctx, &d, w, derived, min(wait, draftWait/2))
 	}
 	if err != nil {
 		s.draftFailed(&d, err)
@@ -85,12 +85,12 @@ func (s *Sink) CommitDraft(ctx context.Context, d txn.Draft, t *meta.Table, rows
 	return tx, Outcome{State: txn.State(reply.State), Index: reply.Index}, nil
 }
 
-func (s *Sink) askForDraft(ctx context.Context, d *txn.Draft, w *Written, wait time.Duration) (reply *fepb.CommitReply, _ error) {
+func (s *Sink) askForDraft(ctx context.Context, d *txn.Draft, w *Written, derived txn.Tokens, wait time.Duration) (reply *fepb.CommitReply, _ error) {
 	defer s.observe("commit", time.Now())
 	ctx, cancel := context.WithTimeout(ctx, draftWait)
 	defer cancel()
 	r := &fepb.CommitRequest{
-		Owner: s.owner(1), Partitions: w.Partitions, LoadedRows: w.Rows, Bytes: w.Bytes, WaitVisibleMs: wait.Milliseconds(), Partial: w.partial,
+		Owner: s.owner(1), Partitions: w.Partitions, LoadedRows: w.Rows, Bytes: w.Bytes, WaitVisibleMs: wait.Milliseconds(), Partial: w.partial, Derived: derived,
 		Draft: &fepb.Draft{
 			Id: d.ID, MadeFsm: d.MadeFSM, TableId: d.TableID, TableIndex: d.TableIndex,
 			Members: d.Members, GroupId: d.GroupID[:], TimeoutMs: d.TimeoutMs, Coordinator: d.Coordinator,

@@ -41,9 +41,9 @@ func (g Groups) BeginLate(ctx context.Context, r groupcommit.BeginRequest) (grou
 }
 
 // CommitGroup implements groupcommit.Drafts.
-func (g Groups) CommitGroup(ctx context.Context, d txn.Draft, t *meta.Table, rows *block.Block) (groupcommit.Txn, groupcommit.Outcome, error) {
+func (g Groups) CommitGroup(ctx context.Context, d txn.Draft, t *meta.Table, rows *block.Block, derived txn.Tokens) (groupcommit.Txn, groupcommit.Outcome, error) {
 	d.TimeoutMs = timeoutOf(t).Milliseconds()
-	return g.CommitDraft(ctx, d, t, rows, g.VisibleWait)
+	return g.CommitDraft(ctx, d, t, rows, derived, g.VisibleWait)
 }
 
 func timeoutOf(t *meta.Table) time.Duration {

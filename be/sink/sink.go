@@ -155,7 +155,7 @@ func (s *Sink) Commit(ctx context.Context, tx Txn, w *Written, filtered int64, w
 		Partial: w.partial,
 	}
 	if c := tx.Claim; c != nil {
-		r.Tokens, r.Repeats, r.Holders = c.Tokens, c.Repeats, c.Holders
+		r.Tokens, r.Derived, r.Repeats, r.Holders = c.Tokens, c.Derived, c.Repeats, c.Holders
 	}
 	r.Progress = w.Progress
 	defer s.observe("commit", time.Now())

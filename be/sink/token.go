@@ -32,7 +32,8 @@ func (s *Sink) CheckToken(ctx context.Context, tableID int64, t txn.Token) (stor
 // is committed without its rows, and the outcome names who has them.
 func (s *Sink) CommitLoad(ctx context.Context, tx Txn, token txn.Token, w *Written, filtered int64, wait time.Duration) (Outcome, error) {
 	if token.Key != 0 {
-		tx.Claim = &txn.Claim{Tokens: txn.Tokens{}.Append(token)}
+		tx.Claim = &txn.Claim{}
+		tx.Claim.Add(token)
 	}
 	out, err := s.Commit(ctx, tx, w, filtered, wait)
 	taken, ok := errors.AsType[*groupcommit.TokensTaken](err)

@@ -3,6 +3,7 @@ package write
 import (
 	"context"
 	"encoding/binary"
+	"slices"
 	"sync"
 	"time"
 
@@ -19,7 +20,8 @@ import (
 // would add commits. So a small load is forwarded to the backend that gets the table's INSERTs, by the same call
 // (docs/internals/protocol/groups.md#forwarded-loads).
 //
-// Invariant: a load goes to a second backend, or into a group here, only when it is certain that the first has stored nothing.
+// Invariant: a load goes to a second backend, or into a group here, only when it is certain that the first has stored nothing,
+// or if all its rows have tokens.
 
 const (
 	// maxForwardBytes is the size up to which a load's rows cost less to send than a commit of their own would.
@@ -72,6 +74,8 @@ func (w *Writer) forward(ctx context.Context, g *GroupLoad) (ack groupcommit.Ack
 			// This backend can plan again after a schema change, and may reach other replicas. If the load is at
 			// fault, it fails here too, with the details that an error loses on its way.
 			return ack, false, nil
+		case ctx.Err() == nil && g.Parts != nil && !slices.ContainsFunc(g.Parts, func(p groupcommit.Part) bool { return !p.Token.Derived }):
+			return ack, false, nil
 		default:
 			return ack, true, doriserr.New(doriserr.Unknown, "the outcome of the load on backend %d is unknown: %s", to, err)
 		}
@@ -83,6 +87,10 @@ func forwardedItem(ctx context.Context, g *GroupLoad, encoded []byte) *bepb.Load
 	item := &bepb.LoadItem{
 		RequestId: g.RequestID[:], TableId: g.Table.ID, SchemaVersion: g.Table.SchemaVersion, Mode: int32(meta.SyncMode),
 		Rows: int64(g.Block.Rows()), Bytes: int64(g.Block.Bytes()), Block: encoded, Forwarded: true, Urgent: g.Urgent,
+	}
+	for _, p := range g.Parts {
+		id := p.Token.RequestID()
+		item.Parts = append(item.Parts, &bepb.LoadPart{Token: id[:], Rows: int64(p.Rows)})
 	}
 	if g.Async {
 		item.Mode = int32(meta.AsyncMode)

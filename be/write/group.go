@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"errors"
+	"io"
 	"sync/atomic"
 	"time"
 
@@ -32,6 +33,8 @@ type GroupLoad struct {
 	Forward bool
 	// Sharers counts the requests after the first whose rows are in Block.
 	Sharers int
+	// Parts has those requests if any has a derived token.
+	Parts []groupcommit.Part
 	// Block holds all rows, at least one. It is nil if Own is set.
 	Block *block.Block
 	// Own yields the rows of a load that has outgrown group_commit_data_bytes. Such a load runs as sync in a group
@@ -68,7 +71,7 @@ func (w *Writer) enterGroup(ctx context.Context, load *groupcommit.Load, place *
 	if load.Async && w.ForceSync() {
 		load.Async, load.Switched = false, groupcommit.SyncForced
 	}
-	if load.Async && load.Block != nil {
+	if load.Async && load.Block != nil && len(load.Parts) < 2 { // several parts are encoded one by one
 		encodeForWAL(load)
 	}
 	if place == nil {
@@ -100,6 +103,9 @@ func (g *GroupLoad) repeatOf(stored *txn.Holder) groupcommit.Ack {
 }
 
 func (w *Writer) commitInGroup(ctx context.Context, g *GroupLoad) (groupcommit.Ack, error) {
+	if g.Block != nil && g.Token.Derive != nil {
+		g.Parts = []groupcommit.Part{{Token: g.Token.Derive(), Rows: g.Block.Rows()}}
+	}
 	var beginBy int64
 	if g.Block != nil && g.Token.Key != 0 {
 		stored, by, err := w.Sink.CheckToken(ctx, g.Table.ID, g.Token.WithSum())
@@ -125,7 +131,7 @@ func (w *Writer) commitInGroup(ctx context.Context, g *GroupLoad) (groupcommit.A
 	for now := w.Tables.replan(ctx, g.Table, err); now != nil && !taken; now = w.Tables.replan(ctx, now, err) {
 		ack, taken, err = w.addToGroup(ctx, now, g, beginBy)
 	}
-	if doriserr.Is(err, doriserr.NotAdmitted) && g.Block != nil {
+	if doriserr.Is(err, doriserr.NotAdmitted) && g.Block != nil && len(g.Parts) < 2 {
 		if late := w.Tables.CatchUp(ctx); late == nil && w.Tables.Catalog.Decommissioned(w.BackendID) {
 			return w.commitAlone(ctx, g) // a decommissioned backend opens no groups
 		}
@@ -141,12 +147,15 @@ func (w *Writer) addToGroup(ctx context.Context, t *meta.Table, g *GroupLoad, be
 	load := &groupcommit.Load{Table: t, RequestID: g.RequestID, BeginBy: beginBy, Switched: g.Switched, Urgent: g.Urgent}
 	if g.Own != nil {
 		var used atomic.Bool
-		load.Token.Key, load.Sum = g.Token.Key, g.Token.Sum
+		var token txn.Token // taken within the stream, which may not read the request's memory after its end
+		load.Token.Key, load.Final = g.Token.Key, func() txn.Token { return token }
 		ack, err = w.Groups.AddAlone(ctx, load, func(ctx context.Context) (*block.Block, error) {
 			used.Store(true)
 			rows, err := g.Own.Next(ctx)
 			if err == nil {
 				err = w.checkAndNumber(ctx, g.Table, rows)
+			} else if errors.Is(err, io.EOF) {
+				token = g.Token.Final()
 			}
 			if err != nil {
 				return nil, err
@@ -159,7 +168,7 @@ func (w *Writer) addToGroup(ctx context.Context, t *meta.Table, g *GroupLoad, be
 	if err != nil {
 		return ack, false, err
 	}
-	load.Async, load.Token = g.Async, g.Token.WithSum()
+	load.Async, load.Token, load.Parts = g.Async, g.Token.WithSum(), g.Parts
 	load.Block, load.Rows, load.Bytes = rows, rows.Rows(), int64(rows.Bytes())
 	load.Joined = func() {
 		// No memory budget counts these copies, so they are dropped before the wait for the commit.
@@ -207,7 +216,7 @@ func (w *Writer) commitAlone(ctx context.Context, g *GroupLoad) (groupcommit.Ack
 	}
 	out, err := w.drive(ctx, tx, commitOptions{wait: w.Sink.VisibleWait, repeatable: true}, func(error) (payload, error) {
 		written, err := w.Sink.Write(ctx, tx, w.withReplicas(ctx, g.Table, tx), g.Block, false)
-		return payload{written: written, token: g.Token.WithSum()}, err
+		return payload{written: written, token: g.Token.Final()}, err
 	})
 	r := ownReply(&tx, &out)
 	return groupcommit.Ack{Label: r.Label, TxnID: r.TxnId, Visible: out.State == txn.Visible, Duplicate: r.Duplicate}, err

@@ -95,7 +95,7 @@ func (w *Writer) beginAfter(ctx context.Context, r *fepb.BeginRequest, draft gro
 func (w *Writer) memberOf(ctx context.Context, n *TxnLoad, blocks *readAhead, countFiltered func() (int64, error)) *member {
 	madeFSM, ok := w.Sink.MayDraft(n.Table)
 	traits := txn.Traits{
-		Large: !n.Small, Token: n.Token.Key != 0, Temporary: n.Table.OfTemporary, OwnCommit: n.TwoPhase || n.Job.Progress != nil,
+		Large: !n.Small, Token: n.Token.Key != 0 || n.Token.Derive != nil, Temporary: n.Table.OfTemporary, OwnCommit: n.TwoPhase || n.Job.Progress != nil,
 		ChangesRows: n.Partial != nil && w.Sink.FeatureLevel() < meta.PartialLevel,
 	}
 	if !ok || !traits.MayShare(n.Label, n.RequestID, txn.BackendStreaming) {

@@ -34,7 +34,7 @@ func (w *Writer) commitDraft(ctx context.Context, t *meta.Table, d *draft) (sink
 			return sink.Txn{}, sink.Outcome{}, err
 		}
 	}
-	return w.Sink.CommitDraft(ctx, d.Draft, t, d.rows, d.wait)
+	return w.Sink.CommitDraft(ctx, d.Draft, t, d.rows, nil, d.wait)
 }
 
 // checkDraft waits for earlier async rows, and leaves out the members that have a new key which they may not insert, or

@@ -133,7 +133,7 @@ func (s *Service) load(ctx context.Context, item *bepb.LoadItem) (r *bepb.LoadRe
 	}
 	r, err = s.store(ctx, t, item)
 	token := txn.TokenOf(item.Token)
-	if stored := s.w.repeatedAtQuota(ctx, t, Token{token.Key, func() uint32 { return token.Sum }}, nil, err); stored != nil {
+	if stored := s.w.repeatedAtQuota(ctx, t, Token{Key: token.Key, Sum: func() uint32 { return token.Sum }}, nil, err); stored != nil {
 		return &bepb.LoadReply{Label: stored.Label, TxnId: stored.TxnID, State: int32(txn.Visible), Group: meta.CommitMode(item.Mode) != meta.OffMode, Duplicate: true}, nil
 	}
 	return r, err
@@ -158,10 +158,14 @@ func (s *Service) store(ctx context.Context, t *meta.Table, item *bepb.LoadItem)
 }
 
 func groupLoadOf(t *meta.Table, item *bepb.LoadItem) *groupcommit.Load {
+	var parts []groupcommit.Part
+	for _, p := range item.Parts {
+		parts = append(parts, groupcommit.Part{Token: txn.TokenOf(p.Token), Rows: int(p.Rows)})
+	}
 	return &groupcommit.Load{
 		Table: t, Async: meta.CommitMode(item.Mode) == meta.AsyncMode, RequestID: [16]byte(item.RequestId),
 		Encoded: item.Block, Rows: int(item.Rows), Bytes: item.Bytes, Token: txn.TokenOf(item.Token), BeginBy: item.BeginBy,
-		Urgent: item.Urgent,
+		Urgent: item.Urgent, Parts: parts,
 	}
 }
 

@@ -117,7 +117,7 @@ func (w *Writer) TxnCommit(ctx context.Context, n *TxnLoad) (TxnResult, error) {
 			p.written.Progress, err = n.Job.Progress()
 		}
 		if err == nil {
-			p.token, writtenAt = n.Token.WithSum(), time.Now()
+			p.token, writtenAt = n.Token.Final(), time.Now()
 		}
 		return p, err
 	})

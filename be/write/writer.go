@@ -85,14 +85,24 @@ type Blocks interface {
 	Next(ctx context.Context) (*block.Block, error)
 }
 
-// Token identifies the repeats of a load, by its group_commit_token. It is zero if the load has no token.
+// Token identifies the repeats of a load. It is zero if the load has no token.
 type Token struct {
-	Key uint64
-	// Sum returns the checksum of what the client sent. It is valid once all rows have been read.
-	Sum func() uint32
+	// Key is that of the client's token, and Sum returns the checksum of what the client sent. Without a Key,
+	// Derive may return a derived token. Both functions are valid once all rows have been read.
+	Key    uint64
+	Sum    func() uint32
+	Derive func() txn.Token
 }
 
-// WithSum returns the token with its checksum. The caller must have read all rows.
+// Final returns the client's token, or else the derived one. The caller must have read all rows.
+func (t Token) Final() txn.Token {
+	if t.Derive != nil {
+		return t.Derive()
+	}
+	return t.WithSum()
+}
+
+// WithSum returns the client's token with its checksum. The caller must have read all rows.
 func (t Token) WithSum() txn.Token {
 	if t.Key == 0 {
 		return txn.Token{}

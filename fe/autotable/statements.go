@@ -22,10 +22,7 @@ const ignoreEscapes = `, 'ansi_escapes' = 'ignore'`
 // idIndex has the parser of a column without an index, so it changes no answer of MATCH.
 const idIndex = `, INDEX ids (%s) USING INVERTED PROPERTIES ('parser' = 'english')`
 
-const (
-	byDay = `DUPLICATE KEY(%s)%s AUTO PARTITION BY RANGE (date_trunc(%s, 'day')) () DISTRIBUTED BY `
-	byKey = `UNIQUE KEY(%s)%s DISTRIBUTED BY HASH(%s)`
-)
+const byDay = ` AUTO PARTITION BY RANGE (date_trunc(%s, 'day')) ()`
 
 // hashedInterval is the group commit interval of a table in which each commit writes to every bucket, in milliseconds.
 const hashedInterval = "1000"
@@ -57,7 +54,7 @@ func createDatabase(r *fepb.EnsureTableRequest) string {
 	return "CREATE DATABASE IF NOT EXISTS " + quoted(r.Db)
 }
 
-// createTable makes a UNIQUE KEY table if the request names no column to partition by. db is nil if it is new.
+// createTable returns the statement for a new table. db is nil if it is new.
 func createTable(r *fepb.EnsureTableRequest, db *meta.Database, level uint32) string {
 	var columns, key []string
 	for i, c := range r.Columns {
@@ -88,24 +85,23 @@ func createTable(r *fepb.EnsureTableRequest, db *meta.Database, level uint32) st
 	if r.Searched != "" && level >= meta.SplitLevel {
 		properties += ", 'split_variants' = 'true'"
 	}
-	model, by := byDay, quoted(r.Time)
-	if r.Time == "" {
-		model, by = byKey, key[0]
-	} else if db != nil && db.TTL != "" {
+	if r.Time != "" && db != nil && db.TTL != "" {
 		properties += ", 'ttl' = '" + db.TTL + "'"
 	}
 	if r.Time != "" && db != nil && db.StoragePolicy != "" {
 		properties += ", 'storage_policy' = '" + db.StoragePolicy + "'"
 	}
-	layout := fmt.Sprintf(model, strings.Join(key, ", "), comment(r.Table, r.Sent), by)
-	interval := "auto"
-	if r.Hashed != "" {
-		interval = hashedInterval
-		properties += utcDays
-		layout += "HASH(" + quoted(r.Hashed) + ")"
-	} else if r.Time != "" {
-		layout += "RANDOM"
+	model, partitions, buckets, interval := "DUPLICATE", "", "RANDOM", "auto"
+	if r.Time != "" {
+		partitions = fmt.Sprintf(byDay, quoted(r.Time))
 	}
+	if r.Time == "" || r.Unique {
+		model, buckets = "UNIQUE", "HASH("+key[0]+")"
+	} else if r.Hashed != "" {
+		buckets, interval = "HASH("+quoted(r.Hashed)+")", hashedInterval
+		properties += utcDays
+	}
+	layout := fmt.Sprintf("%s KEY(%s)%s%s DISTRIBUTED BY %s", model, strings.Join(key, ", "), comment(r.Table, r.Sent), partitions, buckets)
 	return fmt.Sprintf(newTable, quoted(r.Db), quoted(r.Table), definition, layout, interval, properties)
 }
 

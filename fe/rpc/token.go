@@ -29,11 +29,11 @@ func (s *Server) CheckToken(_ context.Context, r *fepb.CheckTokenRequest) (_ *fe
 }
 
 // taken answers a commit that the log has refused for its tokens.
-func (s *Server) taken(r *fepb.CommitRequest) (*fepb.CommitReply, error) {
+func (s *Server) taken(r *fepb.CommitRequest, c *txn.Claim) (*fepb.CommitReply, error) {
 	reply := &fepb.CommitReply{State: int32(txn.Prepare)}
 	s.node.View(func(st *meta.State) {
 		if t := st.Txn(r.TxnId); t != nil && t.State == txn.Prepare {
-			for _, h := range st.TakenTokens(t, r.Tokens) {
+			for _, h := range st.TakenTokens(t, c) {
 				reply.Taken = append(reply.Taken, holderPB(&h))
 			}
 		}

@@ -78,8 +78,8 @@ func (s *Server) Commit(ctx context.Context, r *fepb.CommitRequest) (*fepb.Commi
 		s.cfg.NoteWriter(c.Draft.TableID)
 	}
 	out, err := s.txns.Commit(ctx, c, time.Duration(r.WaitVisibleMs)*time.Millisecond)
-	if errors.Is(err, txn.ErrTokensTaken) {
-		return s.taken(r)
+	if errors.Is(err, txn.ErrTokensTaken) && c.Draft == nil {
+		return s.taken(r, &c.Claim)
 	}
 	if err != nil {
 		return nil, s.fail(err)
@@ -104,7 +104,7 @@ func (s *Server) Commit(ctx context.Context, r *fepb.CommitRequest) (*fepb.Commi
 func (s *Server) commitCommand(r *fepb.CommitRequest) *meta.CommitTxn {
 	c := &meta.CommitTxn{
 		TxnID: r.TxnId, Owner: owner(r.Owner), Partitions: partitions(r.Partitions), LoadedRows: r.LoadedRows, FilteredRows: r.FilteredRows,
-		TwoPhase: r.TwoPhase, Lost: r.Lost, Claim: txn.Claim{Tokens: r.Tokens, Repeats: r.Repeats, Holders: r.Holders},
+		TwoPhase: r.TwoPhase, Lost: r.Lost, Claim: txn.Claim{Tokens: r.Tokens, Derived: r.Derived, Repeats: r.Repeats, Holders: r.Holders},
 		Copied: meta.Copied{ShadowID: r.Copied.GetShadowId(), TabletID: r.Copied.GetTabletId(), More: r.Copied.GetMore()},
 	}
 	for _, b := range r.Bases {

@@ -103,7 +103,15 @@ func (w *Writer) Bytes() int64 { return w.file.size.Load() - w.padding.Load() }
 // Pending is done without error. An error of Enqueue itself means that the
 // record is surely not in the file: ErrClosed, ErrDead, ErrNoSpace.
 func (w *Writer) Enqueue(id [16]byte, rows int, encoded []byte) (*Pending, error) {
-	size := recordBound(len(encoded))
+	return w.EnqueueAll(Record{id, rows, encoded})
+}
+
+// EnqueueAll is Enqueue for the records of one load. They share a frame, so all of them become durable or none.
+func (w *Writer) EnqueueAll(records ...Record) (*Pending, error) {
+	var size int64
+	for _, r := range records {
+		size += recordBound(len(r.Encoded))
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err := w.admit(size); err != nil {
@@ -119,7 +127,9 @@ func (w *Writer) Enqueue(id [16]byte, rows int, encoded []byte) (*Pending, error
 		before = len(p.buf.B)
 		p.buf.Grow(int(size))
 	}
-	p.buf.B = appendRecord(p.buf.B, id, rows, encoded)
+	for _, r := range records {
+		p.buf.B = appendRecord(p.buf.B, r.RequestID, r.Rows, r.Encoded)
+	}
 	p.n++
 	w.gatherer.Arrive()
 	w.file.grow(w.dir, int64(len(p.buf.B)-before))

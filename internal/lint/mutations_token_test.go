@@ -2,12 +2,15 @@ package lint
 
 // tokenMutations break the rules of tokens.
 var tokenMutations = []mutation{
-	{"tokens-at-commit: the commit checks tokens", "meta/txn/commit.go", `len(b.Taken(t, r.Claim.Tokens, place)) > 0`, `false`, "groupcommit", "TestRandomTokens"},
+	{"tokens-at-commit: the commit checks tokens", "meta/txn/commit.go", `len(b.Taken(t, &r.Claim, place)) > 0`, `false`, "groupcommit", "TestRandomTokens"},
 	{"tokens-at-commit: a take-over does not forget them", "groupcommit/replay.go", `owner.Claim = tokens.claim()`, ``, "groupcommit", "TestRandomTokens"},
 	{"tokens-at-commit: they are in the WAL", "groupcommit/queue.go", `Enqueue(l.id(),`, `Enqueue(l.RequestID,`, "groupcommit", "TestRandomTokens"},
 	{"tokens-at-commit: and in snapshots", "meta/txn/image.go", `b.hold(h)`, `_ = h`, "meta", "TestTokensBelongToATableForAWhile"},
 	{"tokens-at-commit: a slow decision keeps the rows", "groupcommit/commit.go", `for b.txn.Claim != nil &&`, `for false &&`, "groupcommit", "TestASlowDecisionKeepsTheRows"},
-	{"token-expiry: the window alone is not enough", "meta/txn/window.go", `open := b.MayHoldTokens(table)`, `var open []*Txn`, "groupcommit", "TestRandomTokens"},
+	{"derived-tokens: a group merges its own repeats", "groupcommit/commit.go", `b.mergeRepeats()`, ``, "test/testcluster", "TestRetriedDirectWrites"},
+	{"derived-tokens: a DELETE ends their memory", "meta/command_txn.go", `s.forgetDerivedAfter(table, t, c)`, ``, "test/testcluster", "TestRetriedDirectWrites"},
+	{"derived-tokens: so does a lost partition", "meta/token.go", `s.book.ForgetDerived(next.ID)`, ``, "test/testcluster", "TestRetriedDirectWrites"},
+	{"token-expiry: the window alone is not enough", "meta/txn/window.go", `open := b.MayHoldTokens(owner)`, `var open []*Txn`, "groupcommit", "TestRandomTokens"},
 	{"token-expiry: a WAL keeps only the tokens of its time", "meta/txn/window.go", `last >= h.BeginFSM-reach`, `last >= 0`, "groupcommit", "TestARetryWhileTheFirstBackendIsAway"},
 	{"token-expiry: a late load is refused", "groupcommit/token.go", `t.BeginFSM <= beginBy`, `true`, "groupcommit", "TestRandomTokens"},
 	{"token-expiry: a large one too", "groupcommit/alone.go", `Admits(beginBy)`, `Admits(0)`, "groupcommit", "TestALargeLoadThatComesLateIsRefused"},

@@ -220,7 +220,7 @@ func (d *decoder) document(sent []byte, id record.Text) {
 		keep = d.b.Within
 	}
 	d.b.PutTime(doc.micros)
-	d.b.Open().Nanos = nanosOf(doc.stamp.value)
+	d.b.Open().Nanos, d.b.Open().Untimed = nanosOf(doc.stamp.value), doc.stamp.value == nil
 	if doc.message.value == nil {
 		d.b.Put([]byte("doc"), record.Document, keep(text))
 		return

@@ -21,7 +21,7 @@ import (
 
 // layout keeps every point. A key of the tags would make a repeated point replace the first, but
 // senders add tags, and the key of a table cannot grow without rewriting it.
-var layout = &record.Layout{Columns: []record.Column{{Name: "time", Type: "DATETIME(6) NOT NULL"}}, Key: 1, Time: "time", Series: true}
+var layout = &record.Layout{Columns: []record.Column{{Name: "time", Type: "DATETIME(6) NOT NULL"}}, Key: 1, Time: "time", Series: true, Identified: true}
 
 // Decode reads the body of a batch. Timestamps count in unit. A line without one gets now, cut to that unit.
 func Decode(b *record.Batch, unit time.Duration, now time.Time) error {
@@ -140,6 +140,7 @@ func (p *parser) field() (problem string) {
 func (p *parser) timestamp() (problem string) {
 	if p.atLineEnd() {
 		p.b.PutTime(p.now)
+		p.b.Open().Untimed = true
 		return ""
 	}
 	word := p.word()

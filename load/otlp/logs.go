@@ -39,8 +39,6 @@ func addLog(w *writer, item proto.Message) error {
 	if r.TimeUnixNano == unsetTime {
 		r.TimeUnixNano = 0
 	}
-	if t := w.b.Open().Table; t != nil && r.TimeUnixNano == 0 && r.ObservedTimeUnixNano == 0 {
-		t.Arrival = int64(w.now / 1000)
-	}
+	w.b.Open().Untimed = r.TimeUnixNano == 0 && r.ObservedTimeUnixNano == 0
 	return w.end(cmp.Or(r.TimeUnixNano, r.ObservedTimeUnixNano, w.now))
 }

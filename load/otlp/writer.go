@@ -31,7 +31,7 @@ const (
 
 // newTable takes each column as its name and type. The first two sort the rows.
 func newTable(name, searched string, columns ...string) *table {
-	l := &record.Layout{Key: 2, Time: "timestamp", Searched: searched, Fixed: true}
+	l := &record.Layout{Key: 2, Time: "timestamp", Searched: searched, Fixed: true, Identified: searched == ""} // all but logs
 	for _, c := range columns {
 		name, typ, _ := strings.Cut(c, " ")
 		l.Columns = append(l.Columns, record.Column{Name: name, Type: typ})

@@ -44,7 +44,7 @@ var (
 	nameColumn = record.Column{Name: "name", Type: "VARCHAR(1024) NOT NULL"}
 	idColumn   = record.Column{Name: "id", Type: "BIGINT NOT NULL"}
 
-	samplesLayout = &record.Layout{Key: 3, Time: "time", Hashed: "id", Fixed: true, Columns: []record.Column{
+	samplesLayout = &record.Layout{Key: 3, Time: "time", Hashed: "id", Fixed: true, Identified: true, Columns: []record.Column{
 		nameColumn, idColumn, {Name: "time", Type: "DATETIME(3) NOT NULL"}, {Name: "value", Type: "DOUBLE"}, {Name: "histogram", Type: "STRING"},
 	}}
 	// SeriesLayout is the layout of the table series.

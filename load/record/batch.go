@@ -50,6 +50,8 @@ type Row struct {
 	Nanos   uint16
 	Action  Action
 	Outcome Outcome
+	// Untimed says that the row came without a time, so Micros is that of its arrival.
+	Untimed bool
 	// Note is for the decoder's own use, with Table.Notes.
 	Note int32
 	// Reason is set if the row is bad. The table's load adds to those that the decoder has set.

@@ -112,7 +112,7 @@ func (g *Guard) gapOf(row *Row) gap {
 	ofToday := g.dayStart <= row.Micros && row.Micros < g.dayEnd
 	if g.documents == nil {
 		found := k.findGap(func(at int) Presence { return g.binding.presence(g.batch.Values(row), at) }, ofToday)
-		if g.table.Arrival != 0 && row.Micros == g.table.Arrival && k.timeAt >= 0 && !found.identified && precisionOf(&k.table.Columns[k.timeAt]) != days {
+		if row.Untimed && g.table.Layout.Fixed && k.timeAt >= 0 && !found.identified && precisionOf(&k.table.Columns[k.timeAt]) != days {
 			found.arrivalAt = k.timeAt
 		}
 		return found

@@ -55,6 +55,8 @@ type Layout struct {
 	Exact string
 	// Documents says that the rows are those of _bulk, which may have an _id.
 	Documents bool
+	// Identified says that by the protocol, equal rows with times of their own are the same point or span.
+	Identified bool
 	// Fixed says that the protocol decides the columns, so senders cannot fill those that a user has added.
 	Fixed bool
 }
@@ -74,8 +76,6 @@ type Table struct {
 	Bytes int64
 	// Err is why the table's load failed. Its rows may have been stored nevertheless.
 	Err error
-	// Arrival is the Micros of the log records that came without a time, or 0.
-	Arrival int64
 	// Notes is what the decoder keeps for the load.
 	Notes any
 

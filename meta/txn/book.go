@@ -48,9 +48,7 @@ type Book struct {
 	lacking map[*partition]struct{}
 	// unreconciled counts those that wait for Reconcile.
 	unreconciled int
-	// windows are by table, and have so many tokens in all.
-	windows map[int64]*window
-	tokens  int
+	held         [heldKinds]windows
 	// Visits counts the work on partitions for tests.
 	Visits Visits
 }
@@ -124,8 +122,8 @@ type Limits struct {
 	// TokenMax bounds the tokens of all tables, see TokensFull.
 	TokenKeepMs int64
 	TokenMax    int
-	// Drafts says that the cluster's feature level allows drafts.
-	Drafts bool
+	// Drafts says that the cluster's feature level allows drafts, and HoldLabels that a label outlives its transaction.
+	Drafts, HoldLabels bool
 }
 
 // DefaultLimits are Doris' defaults.
@@ -138,12 +136,16 @@ func DefaultLimits() Limits {
 
 // NewBook is an empty Book whose first transaction id is 1.
 func NewBook() *Book {
-	return &Book{
+	b := &Book{
 		nextID: 1, archive: newArchive(), txns: map[int64]*Txn{}, requests: map[[16]byte]int64{}, dbs: map[int64]*dbBook{},
 		undecided: map[int64]struct{}{}, committed: map[int64]struct{}{}, groups: map[int64]map[int64]struct{}{},
 		open: map[tableBackend][]int64{}, pins: map[int64]pin{}, parts: map[int64]*partition{}, leases: map[int64]struct{}{},
-		windows: map[int64]*window{}, inWAL: map[int64]map[int64]struct{}{}, drafts: map[int64]int64{}, lacking: map[*partition]struct{}{},
+		inWAL: map[int64]map[int64]struct{}{}, drafts: map[int64]int64{}, lacking: map[*partition]struct{}{},
 	}
+	for kind := range b.held {
+		b.held[kind].of = map[int64]*window{}
+	}
+	return b
 }
 
 // Clock is the FSM's time in milliseconds.
@@ -210,7 +212,10 @@ func (b *Book) ByLabel(dbID int64, label string) *Txn {
 	if t := b.recordByLabel(dbID, label); t != nil {
 		return t
 	}
-	return b.memberByLabel(dbID, label)
+	if t := b.memberByLabel(dbID, label); t != nil {
+		return t
+	}
+	return b.byUsedLabel(dbID, label)
 }
 
 func (b *Book) recordByLabel(dbID int64, label string) *Txn {

@@ -109,10 +109,10 @@ func (b *Book) Commit(r *Commit, place CommitPlacement) (*Txn, error) {
 			return t, doriserr.New(doriserr.TxnState, "transaction [%d] is pre-committed, which its client alone may commit", t.ID)
 		}
 	}
-	if r.TwoPhase && len(r.Claim.Tokens) > 0 {
+	if r.TwoPhase && len(r.Claim.Tokens)+len(r.Claim.Derived) > 0 {
 		return t, doriserr.New(doriserr.TxnState, "transaction [%d] has two phases, and cannot have tokens", t.ID)
 	}
-	if len(b.Taken(t, r.Claim.Tokens, place)) > 0 {
+	if len(b.Taken(t, &r.Claim, place)) > 0 {
 		return t, ErrTokensTaken
 	}
 	t, err := b.checkOrder(t, r, place)

@@ -27,7 +27,7 @@ type Image struct {
 	// within a database.
 	Finished   []FinishedImage
 	Partitions []PartitionImage
-	// Held are the tokens, in commit order within a table.
+	// Held are the tokens, in commit order within a window.
 	Held []*Held
 }
 
@@ -93,9 +93,11 @@ func (b *Book) Image() *Image {
 	for id, p := range b.allParts() {
 		img.Partitions = append(img.Partitions, p.image(id))
 	}
-	for _, w := range b.windows {
-		for _, c := range w.commits {
-			img.Held = append(img.Held, c.Held)
+	for _, all := range b.held {
+		for _, w := range all.of {
+			for _, c := range w.commits {
+				img.Held = append(img.Held, c.Held)
+			}
 		}
 	}
 	return img
@@ -130,7 +132,7 @@ func (img *Image) Sort() {
 	slices.SortStableFunc(img.Finished, func(a, b FinishedImage) int {
 		return cmp.Or(cmp.Compare(a.DBID, b.DBID), cmp.Compare(a.Since, b.Since))
 	})
-	slices.SortStableFunc(img.Held, func(a, b *Held) int { return cmp.Compare(a.TableID, b.TableID) })
+	slices.SortStableFunc(img.Held, func(a, b *Held) int { return cmp.Compare(a.owner(), b.owner()) })
 	slices.SortFunc(img.Partitions, func(a, b PartitionImage) int { return cmp.Compare(a.ID, b.ID) })
 	for i := range img.Partitions {
 		p := &img.Partitions[i]
@@ -170,6 +172,9 @@ func FromImage(img *Image) (*Book, error) {
 		}
 	}
 	for _, h := range img.Held {
+		if h.Kind >= heldKinds {
+			return nil, fmt.Errorf("the tokens of transaction %d are of the unknown kind %d", h.TxnID, h.Kind)
+		}
 		b.hold(h)
 	}
 	b.Archive()

@@ -8,15 +8,20 @@ import "slices"
 func (b *Book) expireLabels(d *dbBook, lim *Limits) {
 	for _, q := range d.queues() {
 		n := 0
+		var early []*Txn
 		for _, f := range q.entries {
 			t, age := b.find(f.txnID), b.clock-f.since
 			tooMany := q.canSpare(t, lim) && age >= lim.LabelGraceMs
 			if age < lim.LabelKeepMs && !tooMany {
 				break
 			}
+			if lim.HoldLabels && q == &d.chosen && age < lim.LabelKeepMs && t.State == Visible {
+				early = append(early, t)
+			}
 			b.forget(q, t, lim)
 			n++
 		}
+		b.holdLabels(early)
 		q.entries = q.entries[n:]
 		if n > len(q.entries) { // otherwise a later append frees their room
 			q.entries = slices.Clone(q.entries)
@@ -33,7 +38,7 @@ func (q *queue) canSpare(t *Txn, lim *Limits) bool { return q.labels-t.size() >=
 func (b *Book) CleanLabel(dbID int64, label string, lim *Limits) int {
 	d := b.dbs[dbID]
 	if d == nil {
-		return 0
+		return b.cleanUsedLabel(dbID, label)
 	}
 	n, named := 0, b.AllByLabel(dbID, label)
 	for _, q := range d.queues() {
@@ -51,7 +56,7 @@ func (b *Book) CleanLabel(dbID int64, label string, lim *Limits) int {
 		b.cleanMember(member, lim)
 		n++
 	}
-	return n
+	return n + b.cleanUsedLabel(dbID, label)
 }
 
 // labelCount is how many labels find a record.

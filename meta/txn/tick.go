@@ -28,7 +28,10 @@ func (b *Book) Tick(deltaMs int64, term uint64, wallMs int64, lim *Limits) {
 	for _, d := range b.dbs {
 		b.expireLabels(d, lim)
 	}
-	b.expireTokens(lim)
+	for kind := range heldKinds {
+		b.expireTokens(kind, lim)
+	}
+	b.held[usedLabels].trim(MaxUsedLabels)
 }
 
 // GraceOver reports whether the ticks of the present term have run for the
@@ -65,9 +68,11 @@ func (b *Book) NextDeadline(lim *Limits) (ms int64, ok bool) {
 			}
 		}
 	}
-	for _, w := range b.windows {
-		if n := w.expired(b.clock, lim); n < len(w.commits) {
-			take(w.commits[n].CommitFSM + lim.tokenReach() + 1)
+	for kind := range heldKinds {
+		for _, w := range b.held[kind].of {
+			if n := w.committedBefore(b.clock - lim.reach(kind)); n < len(w.commits) {
+				take(w.commits[n].CommitFSM + lim.reach(kind) + 1)
+			}
 		}
 	}
 	return ms, ok

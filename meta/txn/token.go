@@ -19,6 +19,9 @@ type Token struct {
 	Key uint64
 	// Sum is TokenSum of what the client sent.
 	Sum uint32
+	// Derived says that the client gave no token, and that both numbers are a hash of the rows. Such a token
+	// never refuses a load: unless the table surely has those very rows, they are stored.
+	Derived bool
 }
 
 // TokenKey is the Key of a text and a number. It is never 0.
@@ -36,26 +39,33 @@ func TokenSum(sum uint32, sent []byte) uint32 { return crc32.Update(sum, castagn
 // tokenSize is the length of an encoded Token.
 const tokenSize = 12
 
-// tokenMark ends the request id of a load with a token. A random id that happens to
+// These marks end the request id of a load with a token. A random id that happens to
 // end so counts as a token that no one repeats.
-const tokenMark = "\xffTKN"
+const tokenMark, derivedMark = "\xffTKN", "\xffDRV"
 
 // RequestID is the token as the id of its load, the form in which it travels and stands in a WAL.
 func (t Token) RequestID() (id [16]byte) {
-	copy(Tokens(id[:0]).Append(t)[tokenSize:16], tokenMark)
+	mark := Tokens(id[:0]).Append(t)[tokenSize:16]
+	if t.Derived {
+		copy(mark, derivedMark)
+	} else if t.Key != 0 {
+		copy(mark, tokenMark)
+	}
 	return id
 }
 
 // TokenOf is the token that a request id stands for, or the zero Token.
 func TokenOf(id []byte) Token {
-	if len(id) != 16 || string(id[tokenSize:]) != tokenMark {
+	if len(id) != 16 || string(id[tokenSize:]) != tokenMark && string(id[tokenSize:]) != derivedMark {
 		return Token{}
 	}
-	return tokenAt(id)
+	t := tokenAt(id)
+	t.Derived = string(id[tokenSize:]) == derivedMark
+	return t
 }
 
 func tokenAt(b []byte) Token {
-	return Token{binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint32(b[8:])}
+	return Token{Key: binary.LittleEndian.Uint64(b), Sum: binary.LittleEndian.Uint32(b[8:])}
 }
 
 // Tokens is a list of tokens in the form that commits and snapshots store.
@@ -79,11 +89,20 @@ func (l Tokens) All() iter.Seq[Token] {
 
 // Claim is what a commit says about tokens.
 type Claim struct {
-	// Tokens are those of its loads.
-	Tokens Tokens
+	// Tokens and Derived are those of its loads.
+	Tokens, Derived Tokens
 	// Repeats counts the loads that it left out because Holders have their rows.
 	Repeats int64
 	Holders []int64
+}
+
+// Add notes the token of a load.
+func (c *Claim) Add(t Token) {
+	if t.Derived {
+		c.Derived = c.Derived.Append(t)
+	} else {
+		c.Tokens = c.Tokens.Append(t)
+	}
 }
 
 // LeaveOut notes a load that the commit does without. The caller removes its token.

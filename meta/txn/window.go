@@ -9,14 +9,41 @@ import (
 // begin, by the FSM's clock. It exceeds the minute by which an idle cluster's clock lags.
 const TokenDelayMs = 120_000
 
+// MaxDerivedTokens bounds the derived tokens of all tables, to about 90 MB.
+const MaxDerivedTokens = 2_000_000
+
+// HeldKind is what the tokens of a Held stand for. Snapshots store its values.
+type HeldKind uint32
+
+// The kinds.
+const (
+	givenTokens HeldKind = iota
+	derivedTokens
+	// usedLabels are those of a database's forgotten transactions: see holdLabels.
+	usedLabels
+	heldKinds
+)
+
 // Held are the tokens of one committed transaction, which they outlive. It is immutable.
 type Held struct {
-	TableID, TxnID int64
-	Label          string
-	TableEpoch     uint64
+	Kind HeldKind
+	// DBID is set only for usedLabels.
+	DBID, TableID, TxnID int64
+	Label                string
+	TableEpoch           uint64
 	// BeginFSM and CommitFSM are times of the FSM's clock.
 	BeginFSM, CommitFSM int64
 	Tokens              Tokens
+}
+
+// owner is the id of the table or database whose window has h.
+func (h *Held) owner() int64 { return cmp.Or(h.DBID, h.TableID) }
+
+// windows has all tokens of one kind.
+type windows struct {
+	// of finds the window of a table, or of a database's labels.
+	of     map[int64]*window
+	tokens int
 }
 
 // window has the tokens of one table.
@@ -42,10 +69,11 @@ type tokenUse struct{ sum, commit uint32 }
 
 // hold adds a commit's tokens and returns how many of their keys were in use.
 func (b *Book) hold(h *Held) (reused int64) {
-	w := b.windows[h.TableID]
+	all := &b.held[h.Kind]
+	w := all.of[h.owner()]
 	if w == nil {
 		w = &window{byNumber: map[uint32]*Held{}, first: map[uint64]tokenUse{}, later: map[uint64][]tokenUse{}}
-		b.windows[h.TableID] = w
+		all.of[h.owner()] = w
 	}
 	w.next++
 	w.commits, w.byNumber[w.next] = append(w.commits, numbered{h, w.next}), h
@@ -57,9 +85,47 @@ func (b *Book) hold(h *Held) (reused int64) {
 			w.first[t.Key] = tokenUse{t.Sum, w.next}
 		}
 	}
-	b.tokens += h.Tokens.Len()
+	all.tokens += h.Tokens.Len()
 	return reused
 }
+
+// forget drops the window of a table or database.
+func (all *windows) forget(owner int64) {
+	if w := all.of[owner]; w != nil {
+		for _, c := range w.commits {
+			all.tokens -= c.Tokens.Len()
+		}
+		delete(all.of, owner)
+	}
+}
+
+// trim forgets tokens early until at most limit are left. It takes the oldest of the largest window, so that
+// a busy table does not shorten the memory of the others.
+func (all *windows) trim(limit int) {
+	for all.tokens > limit {
+		var owner int64
+		var largest *window
+		for id, w := range all.of {
+			if largest == nil || cmp.Or(cmp.Compare(len(w.first), len(largest.first)), cmp.Compare(id, owner)) > 0 {
+				owner, largest = id, w
+			}
+		}
+		oldest := largest.commits[0]
+		largest.drop(oldest)
+		all.tokens -= oldest.Tokens.Len()
+		largest.commits[0] = numbered{}
+		if largest.commits = largest.commits[1:]; len(largest.commits) == 0 {
+			delete(all.of, owner)
+		}
+	}
+}
+
+// ForgetDerived ends the memory of a table's derived tokens, since the table may have lost their rows. Whoever
+// sends them again then wants them back.
+func (b *Book) ForgetDerived(tableID int64) { b.held[derivedTokens].forget(tableID) }
+
+// HasDerived reports whether ForgetDerived has anything to forget.
+func (b *Book) HasDerived(tableID int64) bool { return b.held[derivedTokens].of[tableID] != nil }
 
 // drop forgets a commit's tokens. The caller takes it out of w.commits.
 func (w *window) drop(c numbered) {
@@ -93,7 +159,7 @@ func (w *window) uses(key uint64) []tokenUse {
 // Holder is the transaction that has a token's key in a table, nil if none does. Of
 // several it is the one that matches best.
 func (b *Book) Holder(tableID int64, t Token, place CommitPlacement) (best *Holder) {
-	w := b.windows[tableID]
+	w := b.held[givenTokens].of[tableID]
 	for _, use := range w.uses(t.Key) {
 		c := w.byNumber[use.commit]
 		h := &Holder{Key: t.Key, TxnID: c.TxnID, Label: c.Label}
@@ -111,7 +177,7 @@ func (b *Book) Holder(tableID int64, t Token, place CommitPlacement) (best *Hold
 
 // HeldBy are the commits that have a key in a table, oldest first.
 func (b *Book) HeldBy(tableID int64, key uint64) (out []*Held) {
-	w := b.windows[tableID]
+	w := b.held[givenTokens].of[tableID]
 	for _, use := range w.uses(key) {
 		out = append(out, w.byNumber[use.commit])
 	}
@@ -120,8 +186,16 @@ func (b *Book) HeldBy(tableID int64, key uint64) (out []*Held) {
 
 // Taken lists the holders of those tokens that t cannot commit. A group with a WAL has
 // acknowledged its loads, so it gives up only those whose rows are in the table.
-func (b *Book) Taken(t *Txn, tokens Tokens, place CommitPlacement) (taken []Holder) {
-	for token := range tokens.All() {
+func (b *Book) Taken(t *Txn, c *Claim, place CommitPlacement) (taken []Holder) {
+	w := b.held[derivedTokens].of[t.TableID]
+	for token := range c.Derived.All() {
+		for _, use := range w.uses(token.Key) {
+			if held := w.byNumber[use.commit]; use.sum == token.Sum {
+				taken = append(taken, Holder{Key: token.Key, TxnID: held.TxnID, Label: held.Label})
+			}
+		}
+	}
+	for token := range c.Tokens.All() {
 		if h := b.Holder(t.TableID, token, place); h != nil && (h.Match == SameRows || !t.HasWAL()) {
 			taken = append(taken, *h)
 		}
@@ -131,12 +205,18 @@ func (b *Book) Taken(t *Txn, tokens Tokens, place CommitPlacement) (taken []Hold
 
 // claim gives its tokens to t, which is being committed and not in the Book yet.
 func (b *Book) claim(t *Txn, c *Claim) {
-	if c.Tokens.Len() > 0 {
-		t.Reused = b.hold(&Held{
-			TableID: t.TableID, TxnID: t.ID, Label: t.Label, TableEpoch: t.TableEpoch,
-			BeginFSM: t.BeginFSM(), CommitFSM: b.clock, Tokens: slices.Clone(c.Tokens),
+	hold := func(kind HeldKind, tokens Tokens) int64 {
+		if tokens.Len() == 0 {
+			return 0
+		}
+		return b.hold(&Held{
+			Kind: kind, TableID: t.TableID, TxnID: t.ID, Label: t.Label, TableEpoch: t.TableEpoch,
+			BeginFSM: t.BeginFSM(), CommitFSM: b.clock, Tokens: slices.Clone(tokens),
 		})
 	}
+	t.Reused = hold(givenTokens, c.Tokens)
+	hold(derivedTokens, c.Derived)
+	b.held[derivedTokens].trim(MaxDerivedTokens)
 	t.Repeats = c.Repeats
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(c.Holders))) {
 		if _, waits := b.committed[id]; waits {
@@ -159,52 +239,59 @@ func (b *Book) Unshown(t *Txn) *Txn {
 	return nil
 }
 
-// TokenCount is the number of tokens of all tables, and of the keys with several uses.
+// TokenCount is the number of tokens that clients have given, and of the keys with several uses.
 func (b *Book) TokenCount() (all, reused int) {
-	for _, w := range b.windows {
+	for _, w := range b.held[givenTokens].of {
 		reused += len(w.later)
 	}
-	return b.tokens, reused
+	return b.held[givenTokens].tokens, reused
 }
 
 // TokensFull reports whether a table must wait before it gets more tokens: there are
 // too many in all, and it has at least an equal share of them.
 func (b *Book) TokensFull(tableID int64, lim *Limits) bool {
-	w := b.windows[tableID]
-	return b.tokens >= lim.TokenMax && w != nil && len(w.first) >= lim.TokenMax/len(b.windows)
+	all := &b.held[givenTokens]
+	w := all.of[tableID]
+	return all.tokens >= lim.TokenMax && w != nil && len(w.first) >= lim.TokenMax/len(all.of)
 }
 
-// tokenReach is how far apart the transactions of two tries of a load can be.
-func (l *Limits) tokenReach() int64 { return l.TokenKeepMs + TokenDelayMs }
+// reach is how far apart the transactions of two tries of a load can be.
+func (l *Limits) reach(kind HeldKind) int64 {
+	if kind == usedLabels {
+		return l.LabelKeepMs
+	}
+	return l.TokenKeepMs + TokenDelayMs
+}
 
-// expired is the number of commits, from the oldest, whose time is over.
-func (w *window) expired(clock int64, lim *Limits) int {
-	n, _ := slices.BinarySearchFunc(w.commits, clock-lim.tokenReach(), func(c numbered, before int64) int { return cmp.Compare(c.CommitFSM, before) })
+// committedBefore is the number of commits, from the oldest, that precede a time.
+func (w *window) committedBefore(clock int64) int {
+	n, _ := slices.BinarySearchFunc(w.commits, clock, func(c numbered, before int64) int { return cmp.Compare(c.CommitFSM, before) })
 	return n
 }
 
 // expireTokens forgets the tokens that no load can come with any more, and that no
 // undecided transaction may hold a copy of.
-func (b *Book) expireTokens(lim *Limits) {
-	for table, w := range b.windows {
-		n := w.expired(b.clock, lim)
+func (b *Book) expireTokens(kind HeldKind, lim *Limits) {
+	all, reach := &b.held[kind], lim.reach(kind)
+	for owner, w := range all.of {
+		n := w.committedBefore(b.clock - reach)
 		if n == 0 {
 			continue
 		}
-		open := b.MayHoldTokens(table)
-		kept := n // those that stay move up to the unexpired ones
+		open := b.MayHoldTokens(owner) // none for a database
+		kept := n                      // those that stay move up to the unexpired ones
 		for _, c := range slices.Backward(w.commits[:n]) {
-			if slices.ContainsFunc(open, func(t *Txn) bool { return t.near(c.Held, lim.tokenReach()) }) {
+			if slices.ContainsFunc(open, func(t *Txn) bool { return t.near(c.Held, reach) }) {
 				kept--
 				w.commits[kept] = c
 				continue
 			}
 			w.drop(c)
-			b.tokens -= c.Tokens.Len()
+			all.tokens -= c.Tokens.Len()
 		}
 		clear(w.commits[:kept])
 		if w.commits = w.commits[kept:]; len(w.commits) == 0 {
-			delete(b.windows, table)
+			delete(all.of, owner)
 		}
 	}
 }

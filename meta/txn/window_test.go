@@ -19,7 +19,7 @@ func TestTheLifeOfAToken(t *testing.T) {
 	repeat := d.must(commit(d.async(), Claim{Repeats: 1, Holders: []int64{first.ID}}, nil))
 	d.is("readers wait for", ids([]*Txn{d.Unshown(first), d.Unshown(repeat)}), []int64{first.ID, first.ID})
 
-	d.tick(d.lim.tokenReach() + 1)
+	d.tick(d.lim.reach(givenTokens) + 1)
 	d.is("holders while a WAL may have it", len(d.HeldBy(7, token.Key)), 1)
 	d.commit(retry, nil)
 	d.tick(1)

@@ -19,10 +19,10 @@ func BenchmarkFullWindow(b *testing.B) {
 			book.Holder(t.TableID, token, nil)
 			c.Tokens = c.Tokens.Append(token)
 		}
-		book.Taken(t, c.Tokens, nil)
+		book.Taken(t, &c, nil)
 		book.claim(t, &c)
-		book.clock += lim.tokenReach() * group / int64(lim.TokenMax)
-		book.expireTokens(&lim)
+		book.clock += lim.reach(givenTokens) * group / int64(lim.TokenMax)
+		book.expireTokens(givenTokens, &lim)
 	}
 	for range 2 * lim.TokenMax / group {
 		commit()
@@ -33,7 +33,7 @@ func BenchmarkFullWindow(b *testing.B) {
 	var mem runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&mem)
-	b.ReportMetric(float64(mem.HeapAlloc)/float64(book.tokens), "bytes/token")
+	b.ReportMetric(float64(mem.HeapAlloc)/float64(book.held[givenTokens].tokens), "bytes/token")
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*group), "ns/token")
 	runtime.KeepAlive(book)
 }

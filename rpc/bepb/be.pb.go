@@ -72,7 +72,7 @@ func (x SalvageRequest_Step) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SalvageRequest_Step.Descriptor instead.
 func (SalvageRequest_Step) EnumDescriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{52, 0}
+	return file_bepb_be_proto_rawDescGZIP(), []int{53, 0}
 }
 
 type LoadItem struct {
@@ -115,7 +115,9 @@ type LoadItem struct {
 	// A backend has decoded the rows of a direct write, counts the load itself, and has other backends to turn to.
 	Forwarded bool `protobuf:"varint,15,opt,name=forwarded,proto3" json:"forwarded,omitempty"`
 	// The group of a sync load is sealed early. From feature level 7 on.
-	Urgent        bool `protobuf:"varint,16,opt,name=urgent,proto3" json:"urgent,omitempty"`
+	Urgent bool `protobuf:"varint,16,opt,name=urgent,proto3" json:"urgent,omitempty"`
+	// The requests whose rows make up block, if any has a derived token. From feature level 8 on.
+	Parts         []*LoadPart `protobuf:"bytes,17,rep,name=parts,proto3" json:"parts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -311,6 +313,66 @@ func (x *LoadItem) GetUrgent() bool {
 	return false
 }
 
+func (x *LoadItem) GetParts() []*LoadPart {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
+}
+
+// groupcommit.Part. The token is in the form of a request id.
+type LoadPart struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Token         []byte                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	Rows          int64                  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LoadPart) Reset() {
+	*x = LoadPart{}
+	mi := &file_bepb_be_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LoadPart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LoadPart) ProtoMessage() {}
+
+func (x *LoadPart) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LoadPart.ProtoReflect.Descriptor instead.
+func (*LoadPart) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *LoadPart) GetToken() []byte {
+	if x != nil {
+		return x.Token
+	}
+	return nil
+}
+
+func (x *LoadPart) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
 type Overwrite struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The rows of all other partitions go too.
@@ -325,7 +387,7 @@ type Overwrite struct {
 
 func (x *Overwrite) Reset() {
 	*x = Overwrite{}
-	mi := &file_bepb_be_proto_msgTypes[1]
+	mi := &file_bepb_be_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -337,7 +399,7 @@ func (x *Overwrite) String() string {
 func (*Overwrite) ProtoMessage() {}
 
 func (x *Overwrite) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[1]
+	mi := &file_bepb_be_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -350,7 +412,7 @@ func (x *Overwrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Overwrite.ProtoReflect.Descriptor instead.
 func (*Overwrite) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{1}
+	return file_bepb_be_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Overwrite) GetWhole() bool {
@@ -384,7 +446,7 @@ type Reading struct {
 
 func (x *Reading) Reset() {
 	*x = Reading{}
-	mi := &file_bepb_be_proto_msgTypes[2]
+	mi := &file_bepb_be_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -396,7 +458,7 @@ func (x *Reading) String() string {
 func (*Reading) ProtoMessage() {}
 
 func (x *Reading) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[2]
+	mi := &file_bepb_be_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -409,7 +471,7 @@ func (x *Reading) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reading.ProtoReflect.Descriptor instead.
 func (*Reading) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{2}
+	return file_bepb_be_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Reading) GetVersions() map[int64]int64 {
@@ -433,7 +495,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_bepb_be_proto_msgTypes[3]
+	mi := &file_bepb_be_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -445,7 +507,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[3]
+	mi := &file_bepb_be_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -458,7 +520,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{3}
+	return file_bepb_be_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Turn) GetTxnId() int64 {
@@ -501,7 +563,7 @@ type LoadReply struct {
 
 func (x *LoadReply) Reset() {
 	*x = LoadReply{}
-	mi := &file_bepb_be_proto_msgTypes[4]
+	mi := &file_bepb_be_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -513,7 +575,7 @@ func (x *LoadReply) String() string {
 func (*LoadReply) ProtoMessage() {}
 
 func (x *LoadReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[4]
+	mi := &file_bepb_be_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -526,7 +588,7 @@ func (x *LoadReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadReply.ProtoReflect.Descriptor instead.
 func (*LoadReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{4}
+	return file_bepb_be_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *LoadReply) GetLabel() string {
@@ -589,7 +651,7 @@ type GroupsRequest struct {
 
 func (x *GroupsRequest) Reset() {
 	*x = GroupsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[5]
+	mi := &file_bepb_be_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -601,7 +663,7 @@ func (x *GroupsRequest) String() string {
 func (*GroupsRequest) ProtoMessage() {}
 
 func (x *GroupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[5]
+	mi := &file_bepb_be_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -614,7 +676,7 @@ func (x *GroupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupsRequest.ProtoReflect.Descriptor instead.
 func (*GroupsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{5}
+	return file_bepb_be_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GroupsRequest) GetTableId() int64 {
@@ -640,7 +702,7 @@ type GroupsReply struct {
 
 func (x *GroupsReply) Reset() {
 	*x = GroupsReply{}
-	mi := &file_bepb_be_proto_msgTypes[6]
+	mi := &file_bepb_be_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -652,7 +714,7 @@ func (x *GroupsReply) String() string {
 func (*GroupsReply) ProtoMessage() {}
 
 func (x *GroupsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[6]
+	mi := &file_bepb_be_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -665,7 +727,7 @@ func (x *GroupsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupsReply.ProtoReflect.Descriptor instead.
 func (*GroupsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{6}
+	return file_bepb_be_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GroupsReply) GetGroups() []*GroupProgress {
@@ -692,7 +754,7 @@ type GroupProgress struct {
 
 func (x *GroupProgress) Reset() {
 	*x = GroupProgress{}
-	mi := &file_bepb_be_proto_msgTypes[7]
+	mi := &file_bepb_be_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -704,7 +766,7 @@ func (x *GroupProgress) String() string {
 func (*GroupProgress) ProtoMessage() {}
 
 func (x *GroupProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[7]
+	mi := &file_bepb_be_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -717,7 +779,7 @@ func (x *GroupProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupProgress.ProtoReflect.Descriptor instead.
 func (*GroupProgress) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{7}
+	return file_bepb_be_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GroupProgress) GetTxnId() int64 {
@@ -779,7 +841,7 @@ type InsertRequest struct {
 
 func (x *InsertRequest) Reset() {
 	*x = InsertRequest{}
-	mi := &file_bepb_be_proto_msgTypes[8]
+	mi := &file_bepb_be_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -791,7 +853,7 @@ func (x *InsertRequest) String() string {
 func (*InsertRequest) ProtoMessage() {}
 
 func (x *InsertRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[8]
+	mi := &file_bepb_be_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -804,7 +866,7 @@ func (x *InsertRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InsertRequest.ProtoReflect.Descriptor instead.
 func (*InsertRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{8}
+	return file_bepb_be_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *InsertRequest) GetJob() *InsertJob {
@@ -841,7 +903,7 @@ type InsertJob struct {
 
 func (x *InsertJob) Reset() {
 	*x = InsertJob{}
-	mi := &file_bepb_be_proto_msgTypes[9]
+	mi := &file_bepb_be_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -853,7 +915,7 @@ func (x *InsertJob) String() string {
 func (*InsertJob) ProtoMessage() {}
 
 func (x *InsertJob) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[9]
+	mi := &file_bepb_be_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -866,7 +928,7 @@ func (x *InsertJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InsertJob.ProtoReflect.Descriptor instead.
 func (*InsertJob) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{9}
+	return file_bepb_be_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *InsertJob) GetNumbersZero() bool {
@@ -942,7 +1004,7 @@ type InsertReply struct {
 
 func (x *InsertReply) Reset() {
 	*x = InsertReply{}
-	mi := &file_bepb_be_proto_msgTypes[10]
+	mi := &file_bepb_be_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -954,7 +1016,7 @@ func (x *InsertReply) String() string {
 func (*InsertReply) ProtoMessage() {}
 
 func (x *InsertReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[10]
+	mi := &file_bepb_be_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -967,7 +1029,7 @@ func (x *InsertReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InsertReply.ProtoReflect.Descriptor instead.
 func (*InsertReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{10}
+	return file_bepb_be_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *InsertReply) GetLoaded() int64 {
@@ -1055,7 +1117,7 @@ type DirectWriteRequest struct {
 
 func (x *DirectWriteRequest) Reset() {
 	*x = DirectWriteRequest{}
-	mi := &file_bepb_be_proto_msgTypes[11]
+	mi := &file_bepb_be_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1067,7 +1129,7 @@ func (x *DirectWriteRequest) String() string {
 func (*DirectWriteRequest) ProtoMessage() {}
 
 func (x *DirectWriteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[11]
+	mi := &file_bepb_be_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1080,7 +1142,7 @@ func (x *DirectWriteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectWriteRequest.ProtoReflect.Descriptor instead.
 func (*DirectWriteRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{11}
+	return file_bepb_be_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DirectWriteRequest) GetHead() *DirectHead {
@@ -1128,14 +1190,16 @@ type DirectHead struct {
 	// option is the protocol's own: a precision, an index or a media type.
 	Option string `protobuf:"bytes,8,opt,name=option,proto3" json:"option,omitempty"`
 	// sent_db is the sender's name for the database, if that differs from db.
-	SentDb        []byte `protobuf:"bytes,9,opt,name=sent_db,json=sentDb,proto3" json:"sent_db,omitempty"`
+	SentDb []byte `protobuf:"bytes,9,opt,name=sent_db,json=sentDb,proto3" json:"sent_db,omitempty"`
+	// token is txn.TokenKey of the sender's token, or 0.
+	Token         uint64 `protobuf:"varint,10,opt,name=token,proto3" json:"token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DirectHead) Reset() {
 	*x = DirectHead{}
-	mi := &file_bepb_be_proto_msgTypes[12]
+	mi := &file_bepb_be_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1147,7 +1211,7 @@ func (x *DirectHead) String() string {
 func (*DirectHead) ProtoMessage() {}
 
 func (x *DirectHead) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[12]
+	mi := &file_bepb_be_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1160,7 +1224,7 @@ func (x *DirectHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectHead.ProtoReflect.Descriptor instead.
 func (*DirectHead) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{12}
+	return file_bepb_be_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DirectHead) GetProtocol() string {
@@ -1226,6 +1290,13 @@ func (x *DirectHead) GetSentDb() []byte {
 	return nil
 }
 
+func (x *DirectHead) GetToken() uint64 {
+	if x != nil {
+		return x.Token
+	}
+	return 0
+}
+
 // DirectReply is the HTTP answer to a direct write.
 type DirectReply struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -1243,7 +1314,7 @@ type DirectReply struct {
 
 func (x *DirectReply) Reset() {
 	*x = DirectReply{}
-	mi := &file_bepb_be_proto_msgTypes[13]
+	mi := &file_bepb_be_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1255,7 +1326,7 @@ func (x *DirectReply) String() string {
 func (*DirectReply) ProtoMessage() {}
 
 func (x *DirectReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[13]
+	mi := &file_bepb_be_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1268,7 +1339,7 @@ func (x *DirectReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectReply.ProtoReflect.Descriptor instead.
 func (*DirectReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{13}
+	return file_bepb_be_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DirectReply) GetStatus() int32 {
@@ -1327,7 +1398,7 @@ type DirectRefusal struct {
 
 func (x *DirectRefusal) Reset() {
 	*x = DirectRefusal{}
-	mi := &file_bepb_be_proto_msgTypes[14]
+	mi := &file_bepb_be_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1339,7 +1410,7 @@ func (x *DirectRefusal) String() string {
 func (*DirectRefusal) ProtoMessage() {}
 
 func (x *DirectRefusal) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[14]
+	mi := &file_bepb_be_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1352,7 +1423,7 @@ func (x *DirectRefusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectRefusal.ProtoReflect.Descriptor instead.
 func (*DirectRefusal) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{14}
+	return file_bepb_be_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DirectRefusal) GetTable() string {
@@ -1388,7 +1459,7 @@ type LoadDataRequest struct {
 
 func (x *LoadDataRequest) Reset() {
 	*x = LoadDataRequest{}
-	mi := &file_bepb_be_proto_msgTypes[15]
+	mi := &file_bepb_be_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1400,7 +1471,7 @@ func (x *LoadDataRequest) String() string {
 func (*LoadDataRequest) ProtoMessage() {}
 
 func (x *LoadDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[15]
+	mi := &file_bepb_be_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1413,7 +1484,7 @@ func (x *LoadDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadDataRequest.ProtoReflect.Descriptor instead.
 func (*LoadDataRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{15}
+	return file_bepb_be_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *LoadDataRequest) GetHead() *LoadDataHead {
@@ -1454,7 +1525,7 @@ type LoadDataHead struct {
 
 func (x *LoadDataHead) Reset() {
 	*x = LoadDataHead{}
-	mi := &file_bepb_be_proto_msgTypes[16]
+	mi := &file_bepb_be_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1466,7 +1537,7 @@ func (x *LoadDataHead) String() string {
 func (*LoadDataHead) ProtoMessage() {}
 
 func (x *LoadDataHead) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[16]
+	mi := &file_bepb_be_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1479,7 +1550,7 @@ func (x *LoadDataHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadDataHead.ProtoReflect.Descriptor instead.
 func (*LoadDataHead) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{16}
+	return file_bepb_be_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *LoadDataHead) GetDb() string {
@@ -1540,7 +1611,7 @@ type LoadDataReply struct {
 
 func (x *LoadDataReply) Reset() {
 	*x = LoadDataReply{}
-	mi := &file_bepb_be_proto_msgTypes[17]
+	mi := &file_bepb_be_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1552,7 +1623,7 @@ func (x *LoadDataReply) String() string {
 func (*LoadDataReply) ProtoMessage() {}
 
 func (x *LoadDataReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[17]
+	mi := &file_bepb_be_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1565,7 +1636,7 @@ func (x *LoadDataReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadDataReply.ProtoReflect.Descriptor instead.
 func (*LoadDataReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{17}
+	return file_bepb_be_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *LoadDataReply) GetLoaded() int64 {
@@ -1630,7 +1701,7 @@ type ColumnDesc struct {
 
 func (x *ColumnDesc) Reset() {
 	*x = ColumnDesc{}
-	mi := &file_bepb_be_proto_msgTypes[18]
+	mi := &file_bepb_be_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1642,7 +1713,7 @@ func (x *ColumnDesc) String() string {
 func (*ColumnDesc) ProtoMessage() {}
 
 func (x *ColumnDesc) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[18]
+	mi := &file_bepb_be_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1655,7 +1726,7 @@ func (x *ColumnDesc) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnDesc.ProtoReflect.Descriptor instead.
 func (*ColumnDesc) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{18}
+	return file_bepb_be_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ColumnDesc) GetUniqueId() int32 {
@@ -1782,7 +1853,7 @@ type Rowset struct {
 
 func (x *Rowset) Reset() {
 	*x = Rowset{}
-	mi := &file_bepb_be_proto_msgTypes[19]
+	mi := &file_bepb_be_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1794,7 +1865,7 @@ func (x *Rowset) String() string {
 func (*Rowset) ProtoMessage() {}
 
 func (x *Rowset) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[19]
+	mi := &file_bepb_be_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1807,7 +1878,7 @@ func (x *Rowset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rowset.ProtoReflect.Descriptor instead.
 func (*Rowset) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{19}
+	return file_bepb_be_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Rowset) GetId() []byte {
@@ -1877,7 +1948,7 @@ type PartialUpdate struct {
 
 func (x *PartialUpdate) Reset() {
 	*x = PartialUpdate{}
-	mi := &file_bepb_be_proto_msgTypes[20]
+	mi := &file_bepb_be_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1889,7 +1960,7 @@ func (x *PartialUpdate) String() string {
 func (*PartialUpdate) ProtoMessage() {}
 
 func (x *PartialUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[20]
+	mi := &file_bepb_be_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1902,7 +1973,7 @@ func (x *PartialUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartialUpdate.ProtoReflect.Descriptor instead.
 func (*PartialUpdate) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{20}
+	return file_bepb_be_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PartialUpdate) GetOmitted() []int32 {
@@ -1935,7 +2006,7 @@ type HasKeysRequest struct {
 
 func (x *HasKeysRequest) Reset() {
 	*x = HasKeysRequest{}
-	mi := &file_bepb_be_proto_msgTypes[21]
+	mi := &file_bepb_be_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1947,7 +2018,7 @@ func (x *HasKeysRequest) String() string {
 func (*HasKeysRequest) ProtoMessage() {}
 
 func (x *HasKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[21]
+	mi := &file_bepb_be_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1960,7 +2031,7 @@ func (x *HasKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasKeysRequest.ProtoReflect.Descriptor instead.
 func (*HasKeysRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{21}
+	return file_bepb_be_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *HasKeysRequest) GetPartitionId() int64 {
@@ -2009,7 +2080,7 @@ type HasKeysReply struct {
 
 func (x *HasKeysReply) Reset() {
 	*x = HasKeysReply{}
-	mi := &file_bepb_be_proto_msgTypes[22]
+	mi := &file_bepb_be_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2021,7 +2092,7 @@ func (x *HasKeysReply) String() string {
 func (*HasKeysReply) ProtoMessage() {}
 
 func (x *HasKeysReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[22]
+	mi := &file_bepb_be_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2034,7 +2105,7 @@ func (x *HasKeysReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasKeysReply.ProtoReflect.Descriptor instead.
 func (*HasKeysReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{22}
+	return file_bepb_be_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *HasKeysReply) GetFound() []bool {
@@ -2066,7 +2137,7 @@ type CopyTabletRequest struct {
 
 func (x *CopyTabletRequest) Reset() {
 	*x = CopyTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[23]
+	mi := &file_bepb_be_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2078,7 +2149,7 @@ func (x *CopyTabletRequest) String() string {
 func (*CopyTabletRequest) ProtoMessage() {}
 
 func (x *CopyTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[23]
+	mi := &file_bepb_be_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2091,7 +2162,7 @@ func (x *CopyTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyTabletRequest.ProtoReflect.Descriptor instead.
 func (*CopyTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{23}
+	return file_bepb_be_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CopyTabletRequest) GetTableId() int64 {
@@ -2144,7 +2215,7 @@ type CopyTabletReply struct {
 
 func (x *CopyTabletReply) Reset() {
 	*x = CopyTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[24]
+	mi := &file_bepb_be_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2156,7 +2227,7 @@ func (x *CopyTabletReply) String() string {
 func (*CopyTabletReply) ProtoMessage() {}
 
 func (x *CopyTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[24]
+	mi := &file_bepb_be_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2169,7 +2240,7 @@ func (x *CopyTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyTabletReply.ProtoReflect.Descriptor instead.
 func (*CopyTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{24}
+	return file_bepb_be_proto_rawDescGZIP(), []int{25}
 }
 
 type WriteRowsetsRequest struct {
@@ -2192,7 +2263,7 @@ type WriteRowsetsRequest struct {
 
 func (x *WriteRowsetsRequest) Reset() {
 	*x = WriteRowsetsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[25]
+	mi := &file_bepb_be_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2204,7 +2275,7 @@ func (x *WriteRowsetsRequest) String() string {
 func (*WriteRowsetsRequest) ProtoMessage() {}
 
 func (x *WriteRowsetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[25]
+	mi := &file_bepb_be_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2217,7 +2288,7 @@ func (x *WriteRowsetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRowsetsRequest.ProtoReflect.Descriptor instead.
 func (*WriteRowsetsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{25}
+	return file_bepb_be_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *WriteRowsetsRequest) GetTxnId() int64 {
@@ -2290,7 +2361,7 @@ type WriteRowsetsReply struct {
 
 func (x *WriteRowsetsReply) Reset() {
 	*x = WriteRowsetsReply{}
-	mi := &file_bepb_be_proto_msgTypes[26]
+	mi := &file_bepb_be_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2302,7 +2373,7 @@ func (x *WriteRowsetsReply) String() string {
 func (*WriteRowsetsReply) ProtoMessage() {}
 
 func (x *WriteRowsetsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[26]
+	mi := &file_bepb_be_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2315,7 +2386,7 @@ func (x *WriteRowsetsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRowsetsReply.ProtoReflect.Descriptor instead.
 func (*WriteRowsetsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{26}
+	return file_bepb_be_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *WriteRowsetsReply) GetSlowDownUs() int64 {
@@ -2355,7 +2426,7 @@ type TabletReplica struct {
 
 func (x *TabletReplica) Reset() {
 	*x = TabletReplica{}
-	mi := &file_bepb_be_proto_msgTypes[27]
+	mi := &file_bepb_be_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2367,7 +2438,7 @@ func (x *TabletReplica) String() string {
 func (*TabletReplica) ProtoMessage() {}
 
 func (x *TabletReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[27]
+	mi := &file_bepb_be_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2380,7 +2451,7 @@ func (x *TabletReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletReplica.ProtoReflect.Descriptor instead.
 func (*TabletReplica) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{27}
+	return file_bepb_be_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *TabletReplica) GetTabletId() int64 {
@@ -2426,7 +2497,7 @@ type PublishTablet struct {
 
 func (x *PublishTablet) Reset() {
 	*x = PublishTablet{}
-	mi := &file_bepb_be_proto_msgTypes[28]
+	mi := &file_bepb_be_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2438,7 +2509,7 @@ func (x *PublishTablet) String() string {
 func (*PublishTablet) ProtoMessage() {}
 
 func (x *PublishTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[28]
+	mi := &file_bepb_be_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2451,7 +2522,7 @@ func (x *PublishTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishTablet.ProtoReflect.Descriptor instead.
 func (*PublishTablet) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{28}
+	return file_bepb_be_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PublishTablet) GetTabletId() int64 {
@@ -2503,7 +2574,7 @@ type PartitionsRequest struct {
 
 func (x *PartitionsRequest) Reset() {
 	*x = PartitionsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[29]
+	mi := &file_bepb_be_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2515,7 +2586,7 @@ func (x *PartitionsRequest) String() string {
 func (*PartitionsRequest) ProtoMessage() {}
 
 func (x *PartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[29]
+	mi := &file_bepb_be_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2528,7 +2599,7 @@ func (x *PartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionsRequest.ProtoReflect.Descriptor instead.
 func (*PartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{29}
+	return file_bepb_be_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *PartitionsRequest) GetMetaEpoch() uint64 {
@@ -2571,7 +2642,7 @@ type PartitionTxns struct {
 
 func (x *PartitionTxns) Reset() {
 	*x = PartitionTxns{}
-	mi := &file_bepb_be_proto_msgTypes[30]
+	mi := &file_bepb_be_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2583,7 +2654,7 @@ func (x *PartitionTxns) String() string {
 func (*PartitionTxns) ProtoMessage() {}
 
 func (x *PartitionTxns) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[30]
+	mi := &file_bepb_be_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2596,7 +2667,7 @@ func (x *PartitionTxns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionTxns.ProtoReflect.Descriptor instead.
 func (*PartitionTxns) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{30}
+	return file_bepb_be_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *PartitionTxns) GetPartitionId() int64 {
@@ -2633,7 +2704,7 @@ type PartitionsReply struct {
 
 func (x *PartitionsReply) Reset() {
 	*x = PartitionsReply{}
-	mi := &file_bepb_be_proto_msgTypes[31]
+	mi := &file_bepb_be_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2645,7 +2716,7 @@ func (x *PartitionsReply) String() string {
 func (*PartitionsReply) ProtoMessage() {}
 
 func (x *PartitionsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[31]
+	mi := &file_bepb_be_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2658,7 +2729,7 @@ func (x *PartitionsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionsReply.ProtoReflect.Descriptor instead.
 func (*PartitionsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{31}
+	return file_bepb_be_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PartitionsReply) GetReplicas() []*HeldReplica {
@@ -2698,7 +2769,7 @@ type PublishedTxns struct {
 
 func (x *PublishedTxns) Reset() {
 	*x = PublishedTxns{}
-	mi := &file_bepb_be_proto_msgTypes[32]
+	mi := &file_bepb_be_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2710,7 +2781,7 @@ func (x *PublishedTxns) String() string {
 func (*PublishedTxns) ProtoMessage() {}
 
 func (x *PublishedTxns) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[32]
+	mi := &file_bepb_be_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2723,7 +2794,7 @@ func (x *PublishedTxns) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedTxns.ProtoReflect.Descriptor instead.
 func (*PublishedTxns) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{32}
+	return file_bepb_be_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *PublishedTxns) GetTxns() *PartitionTxns {
@@ -2776,7 +2847,7 @@ type WrittenRowsets struct {
 
 func (x *WrittenRowsets) Reset() {
 	*x = WrittenRowsets{}
-	mi := &file_bepb_be_proto_msgTypes[33]
+	mi := &file_bepb_be_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2788,7 +2859,7 @@ func (x *WrittenRowsets) String() string {
 func (*WrittenRowsets) ProtoMessage() {}
 
 func (x *WrittenRowsets) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[33]
+	mi := &file_bepb_be_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2801,7 +2872,7 @@ func (x *WrittenRowsets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WrittenRowsets.ProtoReflect.Descriptor instead.
 func (*WrittenRowsets) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{33}
+	return file_bepb_be_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *WrittenRowsets) GetPartitionId() int64 {
@@ -2852,7 +2923,7 @@ type HeldReplica struct {
 
 func (x *HeldReplica) Reset() {
 	*x = HeldReplica{}
-	mi := &file_bepb_be_proto_msgTypes[34]
+	mi := &file_bepb_be_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2864,7 +2935,7 @@ func (x *HeldReplica) String() string {
 func (*HeldReplica) ProtoMessage() {}
 
 func (x *HeldReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[34]
+	mi := &file_bepb_be_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2877,7 +2948,7 @@ func (x *HeldReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeldReplica.ProtoReflect.Descriptor instead.
 func (*HeldReplica) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{34}
+	return file_bepb_be_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *HeldReplica) GetTabletId() int64 {
@@ -2922,7 +2993,7 @@ type PartitionBase struct {
 
 func (x *PartitionBase) Reset() {
 	*x = PartitionBase{}
-	mi := &file_bepb_be_proto_msgTypes[35]
+	mi := &file_bepb_be_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2934,7 +3005,7 @@ func (x *PartitionBase) String() string {
 func (*PartitionBase) ProtoMessage() {}
 
 func (x *PartitionBase) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[35]
+	mi := &file_bepb_be_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2947,7 +3018,7 @@ func (x *PartitionBase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionBase.ProtoReflect.Descriptor instead.
 func (*PartitionBase) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{35}
+	return file_bepb_be_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PartitionBase) GetPartitionId() int64 {
@@ -2987,7 +3058,7 @@ type TabletHole struct {
 
 func (x *TabletHole) Reset() {
 	*x = TabletHole{}
-	mi := &file_bepb_be_proto_msgTypes[36]
+	mi := &file_bepb_be_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2999,7 +3070,7 @@ func (x *TabletHole) String() string {
 func (*TabletHole) ProtoMessage() {}
 
 func (x *TabletHole) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[36]
+	mi := &file_bepb_be_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3012,7 +3083,7 @@ func (x *TabletHole) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletHole.ProtoReflect.Descriptor instead.
 func (*TabletHole) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{36}
+	return file_bepb_be_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *TabletHole) GetPartitionId() int64 {
@@ -3069,7 +3140,7 @@ type PublishVersion struct {
 
 func (x *PublishVersion) Reset() {
 	*x = PublishVersion{}
-	mi := &file_bepb_be_proto_msgTypes[37]
+	mi := &file_bepb_be_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3081,7 +3152,7 @@ func (x *PublishVersion) String() string {
 func (*PublishVersion) ProtoMessage() {}
 
 func (x *PublishVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[37]
+	mi := &file_bepb_be_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3094,7 +3165,7 @@ func (x *PublishVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishVersion.ProtoReflect.Descriptor instead.
 func (*PublishVersion) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{37}
+	return file_bepb_be_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PublishVersion) GetTxnId() int64 {
@@ -3168,7 +3239,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_bepb_be_proto_msgTypes[38]
+	mi := &file_bepb_be_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3180,7 +3251,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[38]
+	mi := &file_bepb_be_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3193,7 +3264,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{38}
+	return file_bepb_be_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PublishRequest) GetMetaEpoch() uint64 {
@@ -3245,7 +3316,7 @@ type PublishReply struct {
 
 func (x *PublishReply) Reset() {
 	*x = PublishReply{}
-	mi := &file_bepb_be_proto_msgTypes[39]
+	mi := &file_bepb_be_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3257,7 +3328,7 @@ func (x *PublishReply) String() string {
 func (*PublishReply) ProtoMessage() {}
 
 func (x *PublishReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[39]
+	mi := &file_bepb_be_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3270,7 +3341,7 @@ func (x *PublishReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishReply.ProtoReflect.Descriptor instead.
 func (*PublishReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{39}
+	return file_bepb_be_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PublishReply) GetDoneTxnIds() []int64 {
@@ -3315,7 +3386,7 @@ type CloneTabletRequest struct {
 
 func (x *CloneTabletRequest) Reset() {
 	*x = CloneTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[40]
+	mi := &file_bepb_be_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3327,7 +3398,7 @@ func (x *CloneTabletRequest) String() string {
 func (*CloneTabletRequest) ProtoMessage() {}
 
 func (x *CloneTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[40]
+	mi := &file_bepb_be_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3340,7 +3411,7 @@ func (x *CloneTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloneTabletRequest.ProtoReflect.Descriptor instead.
 func (*CloneTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{40}
+	return file_bepb_be_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CloneTabletRequest) GetMetaEpoch() uint64 {
@@ -3416,7 +3487,7 @@ type CloneTabletReply struct {
 
 func (x *CloneTabletReply) Reset() {
 	*x = CloneTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[41]
+	mi := &file_bepb_be_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3428,7 +3499,7 @@ func (x *CloneTabletReply) String() string {
 func (*CloneTabletReply) ProtoMessage() {}
 
 func (x *CloneTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[41]
+	mi := &file_bepb_be_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3441,7 +3512,7 @@ func (x *CloneTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloneTabletReply.ProtoReflect.Descriptor instead.
 func (*CloneTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{41}
+	return file_bepb_be_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *CloneTabletReply) GetThrough() int64 {
@@ -3494,7 +3565,7 @@ type FetchTabletRequest struct {
 
 func (x *FetchTabletRequest) Reset() {
 	*x = FetchTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[42]
+	mi := &file_bepb_be_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3506,7 +3577,7 @@ func (x *FetchTabletRequest) String() string {
 func (*FetchTabletRequest) ProtoMessage() {}
 
 func (x *FetchTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[42]
+	mi := &file_bepb_be_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3519,7 +3590,7 @@ func (x *FetchTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchTabletRequest.ProtoReflect.Descriptor instead.
 func (*FetchTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{42}
+	return file_bepb_be_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *FetchTabletRequest) GetPartitionId() int64 {
@@ -3563,7 +3634,7 @@ type FetchTabletChunk struct {
 
 func (x *FetchTabletChunk) Reset() {
 	*x = FetchTabletChunk{}
-	mi := &file_bepb_be_proto_msgTypes[43]
+	mi := &file_bepb_be_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3575,7 +3646,7 @@ func (x *FetchTabletChunk) String() string {
 func (*FetchTabletChunk) ProtoMessage() {}
 
 func (x *FetchTabletChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[43]
+	mi := &file_bepb_be_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3588,7 +3659,7 @@ func (x *FetchTabletChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchTabletChunk.ProtoReflect.Descriptor instead.
 func (*FetchTabletChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{43}
+	return file_bepb_be_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *FetchTabletChunk) GetPlan() *FetchTabletPlan {
@@ -3617,7 +3688,7 @@ type FetchTabletPlan struct {
 
 func (x *FetchTabletPlan) Reset() {
 	*x = FetchTabletPlan{}
-	mi := &file_bepb_be_proto_msgTypes[44]
+	mi := &file_bepb_be_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3629,7 +3700,7 @@ func (x *FetchTabletPlan) String() string {
 func (*FetchTabletPlan) ProtoMessage() {}
 
 func (x *FetchTabletPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[44]
+	mi := &file_bepb_be_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3642,7 +3713,7 @@ func (x *FetchTabletPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchTabletPlan.ProtoReflect.Descriptor instead.
 func (*FetchTabletPlan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{44}
+	return file_bepb_be_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *FetchTabletPlan) GetKeep() int64 {
@@ -3681,7 +3752,7 @@ type FetchRowset struct {
 
 func (x *FetchRowset) Reset() {
 	*x = FetchRowset{}
-	mi := &file_bepb_be_proto_msgTypes[45]
+	mi := &file_bepb_be_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3693,7 +3764,7 @@ func (x *FetchRowset) String() string {
 func (*FetchRowset) ProtoMessage() {}
 
 func (x *FetchRowset) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[45]
+	mi := &file_bepb_be_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3706,7 +3777,7 @@ func (x *FetchRowset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchRowset.ProtoReflect.Descriptor instead.
 func (*FetchRowset) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{45}
+	return file_bepb_be_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *FetchRowset) GetRecord() []byte {
@@ -3749,7 +3820,7 @@ type CheckTabletRequest struct {
 
 func (x *CheckTabletRequest) Reset() {
 	*x = CheckTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[46]
+	mi := &file_bepb_be_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3761,7 +3832,7 @@ func (x *CheckTabletRequest) String() string {
 func (*CheckTabletRequest) ProtoMessage() {}
 
 func (x *CheckTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[46]
+	mi := &file_bepb_be_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3774,7 +3845,7 @@ func (x *CheckTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTabletRequest.ProtoReflect.Descriptor instead.
 func (*CheckTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{46}
+	return file_bepb_be_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CheckTabletRequest) GetPartitionId() int64 {
@@ -3818,7 +3889,7 @@ type CheckTabletReply struct {
 
 func (x *CheckTabletReply) Reset() {
 	*x = CheckTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[47]
+	mi := &file_bepb_be_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3830,7 +3901,7 @@ func (x *CheckTabletReply) String() string {
 func (*CheckTabletReply) ProtoMessage() {}
 
 func (x *CheckTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[47]
+	mi := &file_bepb_be_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3843,7 +3914,7 @@ func (x *CheckTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTabletReply.ProtoReflect.Descriptor instead.
 func (*CheckTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{47}
+	return file_bepb_be_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CheckTabletReply) GetSum() uint64 {
@@ -3879,7 +3950,7 @@ type BuildIndexRequest struct {
 
 func (x *BuildIndexRequest) Reset() {
 	*x = BuildIndexRequest{}
-	mi := &file_bepb_be_proto_msgTypes[48]
+	mi := &file_bepb_be_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3891,7 +3962,7 @@ func (x *BuildIndexRequest) String() string {
 func (*BuildIndexRequest) ProtoMessage() {}
 
 func (x *BuildIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[48]
+	mi := &file_bepb_be_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3904,7 +3975,7 @@ func (x *BuildIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuildIndexRequest.ProtoReflect.Descriptor instead.
 func (*BuildIndexRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{48}
+	return file_bepb_be_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *BuildIndexRequest) GetPartitionId() int64 {
@@ -3936,7 +4007,7 @@ type BuildIndexReply struct {
 
 func (x *BuildIndexReply) Reset() {
 	*x = BuildIndexReply{}
-	mi := &file_bepb_be_proto_msgTypes[49]
+	mi := &file_bepb_be_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3948,7 +4019,7 @@ func (x *BuildIndexReply) String() string {
 func (*BuildIndexReply) ProtoMessage() {}
 
 func (x *BuildIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[49]
+	mi := &file_bepb_be_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3961,7 +4032,7 @@ func (x *BuildIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuildIndexReply.ProtoReflect.Descriptor instead.
 func (*BuildIndexReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{49}
+	return file_bepb_be_proto_rawDescGZIP(), []int{50}
 }
 
 type DistrustReplicaRequest struct {
@@ -3978,7 +4049,7 @@ type DistrustReplicaRequest struct {
 
 func (x *DistrustReplicaRequest) Reset() {
 	*x = DistrustReplicaRequest{}
-	mi := &file_bepb_be_proto_msgTypes[50]
+	mi := &file_bepb_be_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3990,7 +4061,7 @@ func (x *DistrustReplicaRequest) String() string {
 func (*DistrustReplicaRequest) ProtoMessage() {}
 
 func (x *DistrustReplicaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[50]
+	mi := &file_bepb_be_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4003,7 +4074,7 @@ func (x *DistrustReplicaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DistrustReplicaRequest.ProtoReflect.Descriptor instead.
 func (*DistrustReplicaRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{50}
+	return file_bepb_be_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *DistrustReplicaRequest) GetMetaEpoch() uint64 {
@@ -4056,7 +4127,7 @@ type DistrustReplicaReply struct {
 
 func (x *DistrustReplicaReply) Reset() {
 	*x = DistrustReplicaReply{}
-	mi := &file_bepb_be_proto_msgTypes[51]
+	mi := &file_bepb_be_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4068,7 +4139,7 @@ func (x *DistrustReplicaReply) String() string {
 func (*DistrustReplicaReply) ProtoMessage() {}
 
 func (x *DistrustReplicaReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[51]
+	mi := &file_bepb_be_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4081,7 +4152,7 @@ func (x *DistrustReplicaReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DistrustReplicaReply.ProtoReflect.Descriptor instead.
 func (*DistrustReplicaReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{51}
+	return file_bepb_be_proto_rawDescGZIP(), []int{52}
 }
 
 type SalvageRequest struct {
@@ -4104,7 +4175,7 @@ type SalvageRequest struct {
 
 func (x *SalvageRequest) Reset() {
 	*x = SalvageRequest{}
-	mi := &file_bepb_be_proto_msgTypes[52]
+	mi := &file_bepb_be_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4116,7 +4187,7 @@ func (x *SalvageRequest) String() string {
 func (*SalvageRequest) ProtoMessage() {}
 
 func (x *SalvageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[52]
+	mi := &file_bepb_be_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4129,7 +4200,7 @@ func (x *SalvageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SalvageRequest.ProtoReflect.Descriptor instead.
 func (*SalvageRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{52}
+	return file_bepb_be_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SalvageRequest) GetPartitionId() int64 {
@@ -4207,7 +4278,7 @@ type SalvageReply struct {
 
 func (x *SalvageReply) Reset() {
 	*x = SalvageReply{}
-	mi := &file_bepb_be_proto_msgTypes[53]
+	mi := &file_bepb_be_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4219,7 +4290,7 @@ func (x *SalvageReply) String() string {
 func (*SalvageReply) ProtoMessage() {}
 
 func (x *SalvageReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[53]
+	mi := &file_bepb_be_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4232,7 +4303,7 @@ func (x *SalvageReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SalvageReply.ProtoReflect.Descriptor instead.
 func (*SalvageReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{53}
+	return file_bepb_be_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SalvageReply) GetLost() []*LostRowset {
@@ -4274,7 +4345,7 @@ type LostRowset struct {
 
 func (x *LostRowset) Reset() {
 	*x = LostRowset{}
-	mi := &file_bepb_be_proto_msgTypes[54]
+	mi := &file_bepb_be_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4286,7 +4357,7 @@ func (x *LostRowset) String() string {
 func (*LostRowset) ProtoMessage() {}
 
 func (x *LostRowset) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[54]
+	mi := &file_bepb_be_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4299,7 +4370,7 @@ func (x *LostRowset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostRowset.ProtoReflect.Descriptor instead.
 func (*LostRowset) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{54}
+	return file_bepb_be_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *LostRowset) GetPath() string {
@@ -4383,7 +4454,7 @@ type ScanTablet struct {
 
 func (x *ScanTablet) Reset() {
 	*x = ScanTablet{}
-	mi := &file_bepb_be_proto_msgTypes[55]
+	mi := &file_bepb_be_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4395,7 +4466,7 @@ func (x *ScanTablet) String() string {
 func (*ScanTablet) ProtoMessage() {}
 
 func (x *ScanTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[55]
+	mi := &file_bepb_be_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4408,7 +4479,7 @@ func (x *ScanTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanTablet.ProtoReflect.Descriptor instead.
 func (*ScanTablet) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{55}
+	return file_bepb_be_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ScanTablet) GetPartitionId() int64 {
@@ -4477,7 +4548,7 @@ type PinFilesRequest struct {
 
 func (x *PinFilesRequest) Reset() {
 	*x = PinFilesRequest{}
-	mi := &file_bepb_be_proto_msgTypes[56]
+	mi := &file_bepb_be_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4489,7 +4560,7 @@ func (x *PinFilesRequest) String() string {
 func (*PinFilesRequest) ProtoMessage() {}
 
 func (x *PinFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[56]
+	mi := &file_bepb_be_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4502,7 +4573,7 @@ func (x *PinFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinFilesRequest.ProtoReflect.Descriptor instead.
 func (*PinFilesRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{56}
+	return file_bepb_be_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *PinFilesRequest) GetUser() string {
@@ -4559,7 +4630,7 @@ type LookupRequest struct {
 
 func (x *LookupRequest) Reset() {
 	*x = LookupRequest{}
-	mi := &file_bepb_be_proto_msgTypes[57]
+	mi := &file_bepb_be_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4571,7 +4642,7 @@ func (x *LookupRequest) String() string {
 func (*LookupRequest) ProtoMessage() {}
 
 func (x *LookupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[57]
+	mi := &file_bepb_be_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4584,7 +4655,7 @@ func (x *LookupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupRequest.ProtoReflect.Descriptor instead.
 func (*LookupRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{57}
+	return file_bepb_be_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *LookupRequest) GetReads() []*TableLookup {
@@ -4620,7 +4691,7 @@ type TableLookup struct {
 
 func (x *TableLookup) Reset() {
 	*x = TableLookup{}
-	mi := &file_bepb_be_proto_msgTypes[58]
+	mi := &file_bepb_be_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4632,7 +4703,7 @@ func (x *TableLookup) String() string {
 func (*TableLookup) ProtoMessage() {}
 
 func (x *TableLookup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[58]
+	mi := &file_bepb_be_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4645,7 +4716,7 @@ func (x *TableLookup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableLookup.ProtoReflect.Descriptor instead.
 func (*TableLookup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{58}
+	return file_bepb_be_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *TableLookup) GetColumns() []*ColumnDesc {
@@ -4714,7 +4785,7 @@ type TabletLookup struct {
 
 func (x *TabletLookup) Reset() {
 	*x = TabletLookup{}
-	mi := &file_bepb_be_proto_msgTypes[59]
+	mi := &file_bepb_be_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4726,7 +4797,7 @@ func (x *TabletLookup) String() string {
 func (*TabletLookup) ProtoMessage() {}
 
 func (x *TabletLookup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[59]
+	mi := &file_bepb_be_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4739,7 +4810,7 @@ func (x *TabletLookup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletLookup.ProtoReflect.Descriptor instead.
 func (*TabletLookup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{59}
+	return file_bepb_be_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *TabletLookup) GetTablet() *ScanTablet {
@@ -4765,7 +4836,7 @@ type LookupReply struct {
 
 func (x *LookupReply) Reset() {
 	*x = LookupReply{}
-	mi := &file_bepb_be_proto_msgTypes[60]
+	mi := &file_bepb_be_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4777,7 +4848,7 @@ func (x *LookupReply) String() string {
 func (*LookupReply) ProtoMessage() {}
 
 func (x *LookupReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[60]
+	mi := &file_bepb_be_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4790,7 +4861,7 @@ func (x *LookupReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupReply.ProtoReflect.Descriptor instead.
 func (*LookupReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{60}
+	return file_bepb_be_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *LookupReply) GetReads() []*LookupRows {
@@ -4811,7 +4882,7 @@ type LookupRows struct {
 
 func (x *LookupRows) Reset() {
 	*x = LookupRows{}
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4823,7 +4894,7 @@ func (x *LookupRows) String() string {
 func (*LookupRows) ProtoMessage() {}
 
 func (x *LookupRows) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4836,7 +4907,7 @@ func (x *LookupRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupRows.ProtoReflect.Descriptor instead.
 func (*LookupRows) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{61}
+	return file_bepb_be_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *LookupRows) GetBlocks() []byte {
@@ -4892,7 +4963,7 @@ type QueryTable struct {
 
 func (x *QueryTable) Reset() {
 	*x = QueryTable{}
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4904,7 +4975,7 @@ func (x *QueryTable) String() string {
 func (*QueryTable) ProtoMessage() {}
 
 func (x *QueryTable) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4917,7 +4988,7 @@ func (x *QueryTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryTable.ProtoReflect.Descriptor instead.
 func (*QueryTable) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{62}
+	return file_bepb_be_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *QueryTable) GetName() string {
@@ -5051,7 +5122,7 @@ type Prefilter struct {
 
 func (x *Prefilter) Reset() {
 	*x = Prefilter{}
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5063,7 +5134,7 @@ func (x *Prefilter) String() string {
 func (*Prefilter) ProtoMessage() {}
 
 func (x *Prefilter) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5076,7 +5147,7 @@ func (x *Prefilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Prefilter.ProtoReflect.Descriptor instead.
 func (*Prefilter) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{63}
+	return file_bepb_be_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Prefilter) GetSql() string {
@@ -5104,7 +5175,7 @@ type PathTest struct {
 
 func (x *PathTest) Reset() {
 	*x = PathTest{}
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5116,7 +5187,7 @@ func (x *PathTest) String() string {
 func (*PathTest) ProtoMessage() {}
 
 func (x *PathTest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5129,7 +5200,7 @@ func (x *PathTest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PathTest.ProtoReflect.Descriptor instead.
 func (*PathTest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{64}
+	return file_bepb_be_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *PathTest) GetKind() uint32 {
@@ -5157,7 +5228,7 @@ type ColumnPattern struct {
 
 func (x *ColumnPattern) Reset() {
 	*x = ColumnPattern{}
-	mi := &file_bepb_be_proto_msgTypes[65]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5169,7 +5240,7 @@ func (x *ColumnPattern) String() string {
 func (*ColumnPattern) ProtoMessage() {}
 
 func (x *ColumnPattern) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[65]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5182,7 +5253,7 @@ func (x *ColumnPattern) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnPattern.ProtoReflect.Descriptor instead.
 func (*ColumnPattern) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{65}
+	return file_bepb_be_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ColumnPattern) GetColumn() int32 {
@@ -5215,7 +5286,7 @@ type ViewMatch struct {
 
 func (x *ViewMatch) Reset() {
 	*x = ViewMatch{}
-	mi := &file_bepb_be_proto_msgTypes[66]
+	mi := &file_bepb_be_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5227,7 +5298,7 @@ func (x *ViewMatch) String() string {
 func (*ViewMatch) ProtoMessage() {}
 
 func (x *ViewMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[66]
+	mi := &file_bepb_be_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5240,7 +5311,7 @@ func (x *ViewMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewMatch.ProtoReflect.Descriptor instead.
 func (*ViewMatch) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{66}
+	return file_bepb_be_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ViewMatch) GetKey() string {
@@ -5283,7 +5354,7 @@ type SqlEdit struct {
 
 func (x *SqlEdit) Reset() {
 	*x = SqlEdit{}
-	mi := &file_bepb_be_proto_msgTypes[67]
+	mi := &file_bepb_be_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5295,7 +5366,7 @@ func (x *SqlEdit) String() string {
 func (*SqlEdit) ProtoMessage() {}
 
 func (x *SqlEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[67]
+	mi := &file_bepb_be_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5308,7 +5379,7 @@ func (x *SqlEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SqlEdit.ProtoReflect.Descriptor instead.
 func (*SqlEdit) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{67}
+	return file_bepb_be_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SqlEdit) GetPos() int32 {
@@ -5345,7 +5416,7 @@ type ColumnDomain struct {
 
 func (x *ColumnDomain) Reset() {
 	*x = ColumnDomain{}
-	mi := &file_bepb_be_proto_msgTypes[68]
+	mi := &file_bepb_be_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5357,7 +5428,7 @@ func (x *ColumnDomain) String() string {
 func (*ColumnDomain) ProtoMessage() {}
 
 func (x *ColumnDomain) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[68]
+	mi := &file_bepb_be_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5370,7 +5441,7 @@ func (x *ColumnDomain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnDomain.ProtoReflect.Descriptor instead.
 func (*ColumnDomain) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{68}
+	return file_bepb_be_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ColumnDomain) GetColumn() int32 {
@@ -5412,7 +5483,7 @@ type Shortcut struct {
 
 func (x *Shortcut) Reset() {
 	*x = Shortcut{}
-	mi := &file_bepb_be_proto_msgTypes[69]
+	mi := &file_bepb_be_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5424,7 +5495,7 @@ func (x *Shortcut) String() string {
 func (*Shortcut) ProtoMessage() {}
 
 func (x *Shortcut) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[69]
+	mi := &file_bepb_be_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5437,7 +5508,7 @@ func (x *Shortcut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shortcut.ProtoReflect.Descriptor instead.
 func (*Shortcut) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{69}
+	return file_bepb_be_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Shortcut) GetFilter() string {
@@ -5496,7 +5567,7 @@ type FirstRows struct {
 
 func (x *FirstRows) Reset() {
 	*x = FirstRows{}
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5508,7 +5579,7 @@ func (x *FirstRows) String() string {
 func (*FirstRows) ProtoMessage() {}
 
 func (x *FirstRows) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5521,7 +5592,7 @@ func (x *FirstRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FirstRows.ProtoReflect.Descriptor instead.
 func (*FirstRows) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{70}
+	return file_bepb_be_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *FirstRows) GetCount() int64 {
@@ -5599,7 +5670,7 @@ type Summary struct {
 
 func (x *Summary) Reset() {
 	*x = Summary{}
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5611,7 +5682,7 @@ func (x *Summary) String() string {
 func (*Summary) ProtoMessage() {}
 
 func (x *Summary) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5624,7 +5695,7 @@ func (x *Summary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Summary.ProtoReflect.Descriptor instead.
 func (*Summary) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{71}
+	return file_bepb_be_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Summary) GetKeys() []int32 {
@@ -5682,7 +5753,7 @@ type Extreme struct {
 
 func (x *Extreme) Reset() {
 	*x = Extreme{}
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5694,7 +5765,7 @@ func (x *Extreme) String() string {
 func (*Extreme) ProtoMessage() {}
 
 func (x *Extreme) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5707,7 +5778,7 @@ func (x *Extreme) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Extreme.ProtoReflect.Descriptor instead.
 func (*Extreme) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{72}
+	return file_bepb_be_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Extreme) GetResult() int32 {
@@ -5746,7 +5817,7 @@ type WordCondition struct {
 
 func (x *WordCondition) Reset() {
 	*x = WordCondition{}
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5758,7 +5829,7 @@ func (x *WordCondition) String() string {
 func (*WordCondition) ProtoMessage() {}
 
 func (x *WordCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5771,7 +5842,7 @@ func (x *WordCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WordCondition.ProtoReflect.Descriptor instead.
 func (*WordCondition) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{73}
+	return file_bepb_be_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *WordCondition) GetColumn() int32 {
@@ -5830,7 +5901,7 @@ type TextSearch struct {
 
 func (x *TextSearch) Reset() {
 	*x = TextSearch{}
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5842,7 +5913,7 @@ func (x *TextSearch) String() string {
 func (*TextSearch) ProtoMessage() {}
 
 func (x *TextSearch) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5855,7 +5926,7 @@ func (x *TextSearch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextSearch.ProtoReflect.Descriptor instead.
 func (*TextSearch) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{74}
+	return file_bepb_be_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *TextSearch) GetAnalyzer() string {
@@ -5905,7 +5976,7 @@ type SharedQuery struct {
 
 func (x *SharedQuery) Reset() {
 	*x = SharedQuery{}
-	mi := &file_bepb_be_proto_msgTypes[75]
+	mi := &file_bepb_be_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5917,7 +5988,7 @@ func (x *SharedQuery) String() string {
 func (*SharedQuery) ProtoMessage() {}
 
 func (x *SharedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[75]
+	mi := &file_bepb_be_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5930,7 +6001,7 @@ func (x *SharedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedQuery.ProtoReflect.Descriptor instead.
 func (*SharedQuery) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{75}
+	return file_bepb_be_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *SharedQuery) GetName() string {
@@ -5957,7 +6028,7 @@ type QueryPart struct {
 
 func (x *QueryPart) Reset() {
 	*x = QueryPart{}
-	mi := &file_bepb_be_proto_msgTypes[76]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5969,7 +6040,7 @@ func (x *QueryPart) String() string {
 func (*QueryPart) ProtoMessage() {}
 
 func (x *QueryPart) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[76]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5982,7 +6053,7 @@ func (x *QueryPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryPart.ProtoReflect.Descriptor instead.
 func (*QueryPart) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{76}
+	return file_bepb_be_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *QueryPart) GetBackendId() int64 {
@@ -6048,7 +6119,7 @@ type QueryRequest struct {
 
 func (x *QueryRequest) Reset() {
 	*x = QueryRequest{}
-	mi := &file_bepb_be_proto_msgTypes[77]
+	mi := &file_bepb_be_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6060,7 +6131,7 @@ func (x *QueryRequest) String() string {
 func (*QueryRequest) ProtoMessage() {}
 
 func (x *QueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[77]
+	mi := &file_bepb_be_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6073,7 +6144,7 @@ func (x *QueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRequest.ProtoReflect.Descriptor instead.
 func (*QueryRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{77}
+	return file_bepb_be_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *QueryRequest) GetQueryId() string {
@@ -6245,7 +6316,7 @@ type SortedPicks struct {
 
 func (x *SortedPicks) Reset() {
 	*x = SortedPicks{}
-	mi := &file_bepb_be_proto_msgTypes[78]
+	mi := &file_bepb_be_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6257,7 +6328,7 @@ func (x *SortedPicks) String() string {
 func (*SortedPicks) ProtoMessage() {}
 
 func (x *SortedPicks) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[78]
+	mi := &file_bepb_be_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6270,7 +6341,7 @@ func (x *SortedPicks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SortedPicks.ProtoReflect.Descriptor instead.
 func (*SortedPicks) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{78}
+	return file_bepb_be_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *SortedPicks) GetPicks() []int32 {
@@ -6327,7 +6398,7 @@ type FileScan struct {
 
 func (x *FileScan) Reset() {
 	*x = FileScan{}
-	mi := &file_bepb_be_proto_msgTypes[79]
+	mi := &file_bepb_be_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6339,7 +6410,7 @@ func (x *FileScan) String() string {
 func (*FileScan) ProtoMessage() {}
 
 func (x *FileScan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[79]
+	mi := &file_bepb_be_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6352,7 +6423,7 @@ func (x *FileScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileScan.ProtoReflect.Descriptor instead.
 func (*FileScan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{79}
+	return file_bepb_be_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *FileScan) GetFunction() string {
@@ -6416,7 +6487,7 @@ type Outfile struct {
 
 func (x *Outfile) Reset() {
 	*x = Outfile{}
-	mi := &file_bepb_be_proto_msgTypes[80]
+	mi := &file_bepb_be_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6428,7 +6499,7 @@ func (x *Outfile) String() string {
 func (*Outfile) ProtoMessage() {}
 
 func (x *Outfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[80]
+	mi := &file_bepb_be_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6441,7 +6512,7 @@ func (x *Outfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outfile.ProtoReflect.Descriptor instead.
 func (*Outfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{80}
+	return file_bepb_be_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Outfile) GetUri() string {
@@ -6501,7 +6572,7 @@ type QueryChunk struct {
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[81]
+	mi := &file_bepb_be_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6513,7 +6584,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[81]
+	mi := &file_bepb_be_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6526,7 +6597,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{81}
+	return file_bepb_be_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -6594,7 +6665,7 @@ type FragmentProfile struct {
 
 func (x *FragmentProfile) Reset() {
 	*x = FragmentProfile{}
-	mi := &file_bepb_be_proto_msgTypes[82]
+	mi := &file_bepb_be_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6606,7 +6677,7 @@ func (x *FragmentProfile) String() string {
 func (*FragmentProfile) ProtoMessage() {}
 
 func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[82]
+	mi := &file_bepb_be_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6619,7 +6690,7 @@ func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FragmentProfile.ProtoReflect.Descriptor instead.
 func (*FragmentProfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{82}
+	return file_bepb_be_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *FragmentProfile) GetFragment() int32 {
@@ -6782,7 +6853,7 @@ type SealRequest struct {
 
 func (x *SealRequest) Reset() {
 	*x = SealRequest{}
-	mi := &file_bepb_be_proto_msgTypes[83]
+	mi := &file_bepb_be_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6794,7 +6865,7 @@ func (x *SealRequest) String() string {
 func (*SealRequest) ProtoMessage() {}
 
 func (x *SealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[83]
+	mi := &file_bepb_be_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6807,7 +6878,7 @@ func (x *SealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealRequest.ProtoReflect.Descriptor instead.
 func (*SealRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{83}
+	return file_bepb_be_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *SealRequest) GetTableId() int64 {
@@ -6839,7 +6910,7 @@ type SealReply struct {
 
 func (x *SealReply) Reset() {
 	*x = SealReply{}
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6851,7 +6922,7 @@ func (x *SealReply) String() string {
 func (*SealReply) ProtoMessage() {}
 
 func (x *SealReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6864,7 +6935,7 @@ func (x *SealReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealReply.ProtoReflect.Descriptor instead.
 func (*SealReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{84}
+	return file_bepb_be_proto_rawDescGZIP(), []int{85}
 }
 
 // FlushRequest has a table's async groups committed for a reader (peer.FlushService). It needs feature level 7.
@@ -6879,7 +6950,7 @@ type FlushRequest struct {
 
 func (x *FlushRequest) Reset() {
 	*x = FlushRequest{}
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6891,7 +6962,7 @@ func (x *FlushRequest) String() string {
 func (*FlushRequest) ProtoMessage() {}
 
 func (x *FlushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6904,7 +6975,7 @@ func (x *FlushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlushRequest.ProtoReflect.Descriptor instead.
 func (*FlushRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{85}
+	return file_bepb_be_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *FlushRequest) GetTableId() int64 {
@@ -6931,7 +7002,7 @@ type FlushReply struct {
 
 func (x *FlushReply) Reset() {
 	*x = FlushReply{}
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6943,7 +7014,7 @@ func (x *FlushReply) String() string {
 func (*FlushReply) ProtoMessage() {}
 
 func (x *FlushReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6956,7 +7027,7 @@ func (x *FlushReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlushReply.ProtoReflect.Descriptor instead.
 func (*FlushReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{86}
+	return file_bepb_be_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *FlushReply) GetEmpty() []string {
@@ -6975,7 +7046,7 @@ type AwaitCatalogRequest struct {
 
 func (x *AwaitCatalogRequest) Reset() {
 	*x = AwaitCatalogRequest{}
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6987,7 +7058,7 @@ func (x *AwaitCatalogRequest) String() string {
 func (*AwaitCatalogRequest) ProtoMessage() {}
 
 func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7000,7 +7071,7 @@ func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{87}
+	return file_bepb_be_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *AwaitCatalogRequest) GetIndex() uint64 {
@@ -7018,7 +7089,7 @@ type AwaitCatalogReply struct {
 
 func (x *AwaitCatalogReply) Reset() {
 	*x = AwaitCatalogReply{}
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7030,7 +7101,7 @@ func (x *AwaitCatalogReply) String() string {
 func (*AwaitCatalogReply) ProtoMessage() {}
 
 func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7043,7 +7114,7 @@ func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogReply.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{88}
+	return file_bepb_be_proto_rawDescGZIP(), []int{89}
 }
 
 type StatusRequest struct {
@@ -7060,7 +7131,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7072,7 +7143,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7085,7 +7156,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{89}
+	return file_bepb_be_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *StatusRequest) GetTableIds() []int64 {
@@ -7129,7 +7200,7 @@ type Vitals struct {
 
 func (x *Vitals) Reset() {
 	*x = Vitals{}
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7141,7 +7212,7 @@ func (x *Vitals) String() string {
 func (*Vitals) ProtoMessage() {}
 
 func (x *Vitals) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7154,7 +7225,7 @@ func (x *Vitals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vitals.ProtoReflect.Descriptor instead.
 func (*Vitals) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{90}
+	return file_bepb_be_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Vitals) GetPeers() map[int64]*Probe {
@@ -7210,7 +7281,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_bepb_be_proto_msgTypes[91]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7222,7 +7293,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[91]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7235,7 +7306,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{91}
+	return file_bepb_be_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Probe) GetSilent() bool {
@@ -7272,7 +7343,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[92]
+	mi := &file_bepb_be_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7284,7 +7355,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[92]
+	mi := &file_bepb_be_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7297,7 +7368,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{92}
+	return file_bepb_be_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -7357,7 +7428,7 @@ type TableActivity struct {
 
 func (x *TableActivity) Reset() {
 	*x = TableActivity{}
-	mi := &file_bepb_be_proto_msgTypes[93]
+	mi := &file_bepb_be_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7369,7 +7440,7 @@ func (x *TableActivity) String() string {
 func (*TableActivity) ProtoMessage() {}
 
 func (x *TableActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[93]
+	mi := &file_bepb_be_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7382,7 +7453,7 @@ func (x *TableActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableActivity.ProtoReflect.Descriptor instead.
 func (*TableActivity) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{93}
+	return file_bepb_be_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *TableActivity) GetTableId() int64 {
@@ -7436,7 +7507,7 @@ type OpenGroup struct {
 
 func (x *OpenGroup) Reset() {
 	*x = OpenGroup{}
-	mi := &file_bepb_be_proto_msgTypes[94]
+	mi := &file_bepb_be_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7448,7 +7519,7 @@ func (x *OpenGroup) String() string {
 func (*OpenGroup) ProtoMessage() {}
 
 func (x *OpenGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[94]
+	mi := &file_bepb_be_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7461,7 +7532,7 @@ func (x *OpenGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenGroup.ProtoReflect.Descriptor instead.
 func (*OpenGroup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{94}
+	return file_bepb_be_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *OpenGroup) GetAsync() bool {
@@ -7529,7 +7600,7 @@ type LoadSecond struct {
 
 func (x *LoadSecond) Reset() {
 	*x = LoadSecond{}
-	mi := &file_bepb_be_proto_msgTypes[95]
+	mi := &file_bepb_be_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7541,7 +7612,7 @@ func (x *LoadSecond) String() string {
 func (*LoadSecond) ProtoMessage() {}
 
 func (x *LoadSecond) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[95]
+	mi := &file_bepb_be_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7554,7 +7625,7 @@ func (x *LoadSecond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadSecond.ProtoReflect.Descriptor instead.
 func (*LoadSecond) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{95}
+	return file_bepb_be_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *LoadSecond) GetLoads() int64 {
@@ -7608,7 +7679,7 @@ type TrashRequest struct {
 
 func (x *TrashRequest) Reset() {
 	*x = TrashRequest{}
-	mi := &file_bepb_be_proto_msgTypes[96]
+	mi := &file_bepb_be_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7620,7 +7691,7 @@ func (x *TrashRequest) String() string {
 func (*TrashRequest) ProtoMessage() {}
 
 func (x *TrashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[96]
+	mi := &file_bepb_be_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7633,7 +7704,7 @@ func (x *TrashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashRequest.ProtoReflect.Descriptor instead.
 func (*TrashRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{96}
+	return file_bepb_be_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *TrashRequest) GetClean() bool {
@@ -7652,7 +7723,7 @@ type TrashReply struct {
 
 func (x *TrashReply) Reset() {
 	*x = TrashReply{}
-	mi := &file_bepb_be_proto_msgTypes[97]
+	mi := &file_bepb_be_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7664,7 +7735,7 @@ func (x *TrashReply) String() string {
 func (*TrashReply) ProtoMessage() {}
 
 func (x *TrashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[97]
+	mi := &file_bepb_be_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7677,7 +7748,7 @@ func (x *TrashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashReply.ProtoReflect.Descriptor instead.
 func (*TrashReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{97}
+	return file_bepb_be_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *TrashReply) GetRoots() []*RootTrash {
@@ -7699,7 +7770,7 @@ type RootTrash struct {
 
 func (x *RootTrash) Reset() {
 	*x = RootTrash{}
-	mi := &file_bepb_be_proto_msgTypes[98]
+	mi := &file_bepb_be_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7711,7 +7782,7 @@ func (x *RootTrash) String() string {
 func (*RootTrash) ProtoMessage() {}
 
 func (x *RootTrash) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[98]
+	mi := &file_bepb_be_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7724,7 +7795,7 @@ func (x *RootTrash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootTrash.ProtoReflect.Descriptor instead.
 func (*RootTrash) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{98}
+	return file_bepb_be_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *RootTrash) GetPath() string {
@@ -7762,7 +7833,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[99]
+	mi := &file_bepb_be_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7774,7 +7845,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[99]
+	mi := &file_bepb_be_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7787,7 +7858,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{99}
+	return file_bepb_be_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -7820,7 +7891,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[100]
+	mi := &file_bepb_be_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7832,7 +7903,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[100]
+	mi := &file_bepb_be_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7845,7 +7916,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{100}
+	return file_bepb_be_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -7883,7 +7954,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[101]
+	mi := &file_bepb_be_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7895,7 +7966,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[101]
+	mi := &file_bepb_be_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7908,7 +7979,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{101}
+	return file_bepb_be_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -8051,7 +8122,7 @@ type MeasureTabletRequest struct {
 
 func (x *MeasureTabletRequest) Reset() {
 	*x = MeasureTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[102]
+	mi := &file_bepb_be_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8063,7 +8134,7 @@ func (x *MeasureTabletRequest) String() string {
 func (*MeasureTabletRequest) ProtoMessage() {}
 
 func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[102]
+	mi := &file_bepb_be_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8076,7 +8147,7 @@ func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletRequest.ProtoReflect.Descriptor instead.
 func (*MeasureTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{102}
+	return file_bepb_be_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *MeasureTabletRequest) GetPartitionId() int64 {
@@ -8126,7 +8197,7 @@ type MeasureTabletReply struct {
 
 func (x *MeasureTabletReply) Reset() {
 	*x = MeasureTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[103]
+	mi := &file_bepb_be_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8138,7 +8209,7 @@ func (x *MeasureTabletReply) String() string {
 func (*MeasureTabletReply) ProtoMessage() {}
 
 func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[103]
+	mi := &file_bepb_be_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8151,7 +8222,7 @@ func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletReply.ProtoReflect.Descriptor instead.
 func (*MeasureTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{103}
+	return file_bepb_be_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *MeasureTabletReply) GetBytes() int64 {
@@ -8200,7 +8271,7 @@ var File_bepb_be_proto protoreflect.FileDescriptor
 
 const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
-	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\x1a\x0fbepb/cold.proto\x1a\x10bepb/files.proto\x1a\x12bepb/routine.proto\"\xb4\x05\n" +
+	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\x1a\x0fbepb/cold.proto\x1a\x10bepb/files.proto\x1a\x12bepb/routine.proto\"\xe2\x05\n" +
 	"\bLoadItem\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x19\n" +
@@ -8230,7 +8301,11 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\toverwrite\x18f \x01(\v2\x17.dorisgo.bepb.OverwriteR\toverwrite\x12\x16\n" +
 	"\x06shares\x18\x0e \x01(\bR\x06shares\x12\x1c\n" +
 	"\tforwarded\x18\x0f \x01(\bR\tforwarded\x12\x16\n" +
-	"\x06urgent\x18\x10 \x01(\bR\x06urgent\"s\n" +
+	"\x06urgent\x18\x10 \x01(\bR\x06urgent\x12,\n" +
+	"\x05parts\x18\x11 \x03(\v2\x16.dorisgo.bepb.LoadPartR\x05parts\"4\n" +
+	"\bLoadPart\x12\x14\n" +
+	"\x05token\x18\x01 \x01(\fR\x05token\x12\x12\n" +
+	"\x04rows\x18\x02 \x01(\x03R\x04rows\"s\n" +
 	"\tOverwrite\x12\x14\n" +
 	"\x05whole\x18\x01 \x01(\bR\x05whole\x12%\n" +
 	"\x0enew_partitions\x18\x02 \x01(\bR\rnewPartitions\x12)\n" +
@@ -8294,7 +8369,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x10\n" +
 	"\x03end\x18\x03 \x01(\bR\x03end\x12\x1d\n" +
 	"\n" +
-	"timeout_ms\x18\x04 \x01(\x03R\ttimeoutMs\"\xdd\x01\n" +
+	"timeout_ms\x18\x04 \x01(\x03R\ttimeoutMs\"\xf3\x01\n" +
 	"\n" +
 	"DirectHead\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x12\x0e\n" +
@@ -8305,7 +8380,9 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\bencoding\x18\x06 \x01(\tR\bencoding\x12\x12\n" +
 	"\x04mode\x18\a \x01(\tR\x04mode\x12\x16\n" +
 	"\x06option\x18\b \x01(\tR\x06option\x12\x17\n" +
-	"\asent_db\x18\t \x01(\fR\x06sentDb\"\xaf\x02\n" +
+	"\asent_db\x18\t \x01(\fR\x06sentDb\x12\x14\n" +
+	"\x05token\x18\n" +
+	" \x01(\x04R\x05token\"\xaf\x02\n" +
 	"\vDirectReply\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\x05R\x06status\x12!\n" +
 	"\fcontent_type\x18\x02 \x01(\tR\vcontentType\x12\x12\n" +
@@ -9005,300 +9082,302 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 }
 
 var file_bepb_be_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 116)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 117)
 var file_bepb_be_proto_goTypes = []any{
 	(SalvageRequest_Step)(0),       // 0: dorisgo.bepb.SalvageRequest.Step
 	(*LoadItem)(nil),               // 1: dorisgo.bepb.LoadItem
-	(*Overwrite)(nil),              // 2: dorisgo.bepb.Overwrite
-	(*Reading)(nil),                // 3: dorisgo.bepb.Reading
-	(*Turn)(nil),                   // 4: dorisgo.bepb.Turn
-	(*LoadReply)(nil),              // 5: dorisgo.bepb.LoadReply
-	(*GroupsRequest)(nil),          // 6: dorisgo.bepb.GroupsRequest
-	(*GroupsReply)(nil),            // 7: dorisgo.bepb.GroupsReply
-	(*GroupProgress)(nil),          // 8: dorisgo.bepb.GroupProgress
-	(*InsertRequest)(nil),          // 9: dorisgo.bepb.InsertRequest
-	(*InsertJob)(nil),              // 10: dorisgo.bepb.InsertJob
-	(*InsertReply)(nil),            // 11: dorisgo.bepb.InsertReply
-	(*DirectWriteRequest)(nil),     // 12: dorisgo.bepb.DirectWriteRequest
-	(*DirectHead)(nil),             // 13: dorisgo.bepb.DirectHead
-	(*DirectReply)(nil),            // 14: dorisgo.bepb.DirectReply
-	(*DirectRefusal)(nil),          // 15: dorisgo.bepb.DirectRefusal
-	(*LoadDataRequest)(nil),        // 16: dorisgo.bepb.LoadDataRequest
-	(*LoadDataHead)(nil),           // 17: dorisgo.bepb.LoadDataHead
-	(*LoadDataReply)(nil),          // 18: dorisgo.bepb.LoadDataReply
-	(*ColumnDesc)(nil),             // 19: dorisgo.bepb.ColumnDesc
-	(*Rowset)(nil),                 // 20: dorisgo.bepb.Rowset
-	(*PartialUpdate)(nil),          // 21: dorisgo.bepb.PartialUpdate
-	(*HasKeysRequest)(nil),         // 22: dorisgo.bepb.HasKeysRequest
-	(*HasKeysReply)(nil),           // 23: dorisgo.bepb.HasKeysReply
-	(*CopyTabletRequest)(nil),      // 24: dorisgo.bepb.CopyTabletRequest
-	(*CopyTabletReply)(nil),        // 25: dorisgo.bepb.CopyTabletReply
-	(*WriteRowsetsRequest)(nil),    // 26: dorisgo.bepb.WriteRowsetsRequest
-	(*WriteRowsetsReply)(nil),      // 27: dorisgo.bepb.WriteRowsetsReply
-	(*TabletReplica)(nil),          // 28: dorisgo.bepb.TabletReplica
-	(*PublishTablet)(nil),          // 29: dorisgo.bepb.PublishTablet
-	(*PartitionsRequest)(nil),      // 30: dorisgo.bepb.PartitionsRequest
-	(*PartitionTxns)(nil),          // 31: dorisgo.bepb.PartitionTxns
-	(*PartitionsReply)(nil),        // 32: dorisgo.bepb.PartitionsReply
-	(*PublishedTxns)(nil),          // 33: dorisgo.bepb.PublishedTxns
-	(*WrittenRowsets)(nil),         // 34: dorisgo.bepb.WrittenRowsets
-	(*HeldReplica)(nil),            // 35: dorisgo.bepb.HeldReplica
-	(*PartitionBase)(nil),          // 36: dorisgo.bepb.PartitionBase
-	(*TabletHole)(nil),             // 37: dorisgo.bepb.TabletHole
-	(*PublishVersion)(nil),         // 38: dorisgo.bepb.PublishVersion
-	(*PublishRequest)(nil),         // 39: dorisgo.bepb.PublishRequest
-	(*PublishReply)(nil),           // 40: dorisgo.bepb.PublishReply
-	(*CloneTabletRequest)(nil),     // 41: dorisgo.bepb.CloneTabletRequest
-	(*CloneTabletReply)(nil),       // 42: dorisgo.bepb.CloneTabletReply
-	(*FetchTabletRequest)(nil),     // 43: dorisgo.bepb.FetchTabletRequest
-	(*FetchTabletChunk)(nil),       // 44: dorisgo.bepb.FetchTabletChunk
-	(*FetchTabletPlan)(nil),        // 45: dorisgo.bepb.FetchTabletPlan
-	(*FetchRowset)(nil),            // 46: dorisgo.bepb.FetchRowset
-	(*CheckTabletRequest)(nil),     // 47: dorisgo.bepb.CheckTabletRequest
-	(*CheckTabletReply)(nil),       // 48: dorisgo.bepb.CheckTabletReply
-	(*BuildIndexRequest)(nil),      // 49: dorisgo.bepb.BuildIndexRequest
-	(*BuildIndexReply)(nil),        // 50: dorisgo.bepb.BuildIndexReply
-	(*DistrustReplicaRequest)(nil), // 51: dorisgo.bepb.DistrustReplicaRequest
-	(*DistrustReplicaReply)(nil),   // 52: dorisgo.bepb.DistrustReplicaReply
-	(*SalvageRequest)(nil),         // 53: dorisgo.bepb.SalvageRequest
-	(*SalvageReply)(nil),           // 54: dorisgo.bepb.SalvageReply
-	(*LostRowset)(nil),             // 55: dorisgo.bepb.LostRowset
-	(*ScanTablet)(nil),             // 56: dorisgo.bepb.ScanTablet
-	(*PinFilesRequest)(nil),        // 57: dorisgo.bepb.PinFilesRequest
-	(*LookupRequest)(nil),          // 58: dorisgo.bepb.LookupRequest
-	(*TableLookup)(nil),            // 59: dorisgo.bepb.TableLookup
-	(*TabletLookup)(nil),           // 60: dorisgo.bepb.TabletLookup
-	(*LookupReply)(nil),            // 61: dorisgo.bepb.LookupReply
-	(*LookupRows)(nil),             // 62: dorisgo.bepb.LookupRows
-	(*QueryTable)(nil),             // 63: dorisgo.bepb.QueryTable
-	(*Prefilter)(nil),              // 64: dorisgo.bepb.Prefilter
-	(*PathTest)(nil),               // 65: dorisgo.bepb.PathTest
-	(*ColumnPattern)(nil),          // 66: dorisgo.bepb.ColumnPattern
-	(*ViewMatch)(nil),              // 67: dorisgo.bepb.ViewMatch
-	(*SqlEdit)(nil),                // 68: dorisgo.bepb.SqlEdit
-	(*ColumnDomain)(nil),           // 69: dorisgo.bepb.ColumnDomain
-	(*Shortcut)(nil),               // 70: dorisgo.bepb.Shortcut
-	(*FirstRows)(nil),              // 71: dorisgo.bepb.FirstRows
-	(*Summary)(nil),                // 72: dorisgo.bepb.Summary
-	(*Extreme)(nil),                // 73: dorisgo.bepb.Extreme
-	(*WordCondition)(nil),          // 74: dorisgo.bepb.WordCondition
-	(*TextSearch)(nil),             // 75: dorisgo.bepb.TextSearch
-	(*SharedQuery)(nil),            // 76: dorisgo.bepb.SharedQuery
-	(*QueryPart)(nil),              // 77: dorisgo.bepb.QueryPart
-	(*QueryRequest)(nil),           // 78: dorisgo.bepb.QueryRequest
-	(*SortedPicks)(nil),            // 79: dorisgo.bepb.SortedPicks
-	(*FileScan)(nil),               // 80: dorisgo.bepb.FileScan
-	(*Outfile)(nil),                // 81: dorisgo.bepb.Outfile
-	(*QueryChunk)(nil),             // 82: dorisgo.bepb.QueryChunk
-	(*FragmentProfile)(nil),        // 83: dorisgo.bepb.FragmentProfile
-	(*SealRequest)(nil),            // 84: dorisgo.bepb.SealRequest
-	(*SealReply)(nil),              // 85: dorisgo.bepb.SealReply
-	(*FlushRequest)(nil),           // 86: dorisgo.bepb.FlushRequest
-	(*FlushReply)(nil),             // 87: dorisgo.bepb.FlushReply
-	(*AwaitCatalogRequest)(nil),    // 88: dorisgo.bepb.AwaitCatalogRequest
-	(*AwaitCatalogReply)(nil),      // 89: dorisgo.bepb.AwaitCatalogReply
-	(*StatusRequest)(nil),          // 90: dorisgo.bepb.StatusRequest
-	(*Vitals)(nil),                 // 91: dorisgo.bepb.Vitals
-	(*Probe)(nil),                  // 92: dorisgo.bepb.Probe
-	(*StatusReply)(nil),            // 93: dorisgo.bepb.StatusReply
-	(*TableActivity)(nil),          // 94: dorisgo.bepb.TableActivity
-	(*OpenGroup)(nil),              // 95: dorisgo.bepb.OpenGroup
-	(*LoadSecond)(nil),             // 96: dorisgo.bepb.LoadSecond
-	(*TrashRequest)(nil),           // 97: dorisgo.bepb.TrashRequest
-	(*TrashReply)(nil),             // 98: dorisgo.bepb.TrashReply
-	(*RootTrash)(nil),              // 99: dorisgo.bepb.RootTrash
-	(*StreamLoadsRequest)(nil),     // 100: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 101: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 102: dorisgo.bepb.StreamLoadRecord
-	(*MeasureTabletRequest)(nil),   // 103: dorisgo.bepb.MeasureTabletRequest
-	(*MeasureTabletReply)(nil),     // 104: dorisgo.bepb.MeasureTabletReply
-	nil,                            // 105: dorisgo.bepb.Reading.VersionsEntry
-	nil,                            // 106: dorisgo.bepb.DirectReply.HeadersEntry
-	nil,                            // 107: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 108: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 109: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 110: dorisgo.bepb.PinFilesRequest.KnownEntry
-	nil,                            // 111: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 112: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 113: dorisgo.bepb.Vitals.PeersEntry
-	nil,                            // 114: dorisgo.bepb.Vitals.FrontendsEntry
-	nil,                            // 115: dorisgo.bepb.Vitals.DisksEntry
-	nil,                            // 116: dorisgo.bepb.StatusReply.WalsEntry
-	(*RepositoryRequest)(nil),      // 117: dorisgo.bepb.RepositoryRequest
-	(*SaveTabletsRequest)(nil),     // 118: dorisgo.bepb.SaveTabletsRequest
-	(*RestoreTabletRequest)(nil),   // 119: dorisgo.bepb.RestoreTabletRequest
-	(*RenewFilesRequest)(nil),      // 120: dorisgo.bepb.RenewFilesRequest
-	(*CheckJobRequest)(nil),        // 121: dorisgo.bepb.CheckJobRequest
-	(*RoutineJob)(nil),             // 122: dorisgo.bepb.RoutineJob
-	(*CoolTabletRequest)(nil),      // 123: dorisgo.bepb.CoolTabletRequest
-	(*ResourceRequest)(nil),        // 124: dorisgo.bepb.ResourceRequest
-	(*RepositoryReply)(nil),        // 125: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 126: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 127: dorisgo.bepb.RestoreTabletReply
-	(*PinFilesReply)(nil),          // 128: dorisgo.bepb.PinFilesReply
-	(*RenewFilesReply)(nil),        // 129: dorisgo.bepb.RenewFilesReply
-	(*KafkaTopic)(nil),             // 130: dorisgo.bepb.KafkaTopic
-	(*TaskReport)(nil),             // 131: dorisgo.bepb.TaskReport
-	(*CoolTabletReply)(nil),        // 132: dorisgo.bepb.CoolTabletReply
-	(*ResourceReply)(nil),          // 133: dorisgo.bepb.ResourceReply
+	(*LoadPart)(nil),               // 2: dorisgo.bepb.LoadPart
+	(*Overwrite)(nil),              // 3: dorisgo.bepb.Overwrite
+	(*Reading)(nil),                // 4: dorisgo.bepb.Reading
+	(*Turn)(nil),                   // 5: dorisgo.bepb.Turn
+	(*LoadReply)(nil),              // 6: dorisgo.bepb.LoadReply
+	(*GroupsRequest)(nil),          // 7: dorisgo.bepb.GroupsRequest
+	(*GroupsReply)(nil),            // 8: dorisgo.bepb.GroupsReply
+	(*GroupProgress)(nil),          // 9: dorisgo.bepb.GroupProgress
+	(*InsertRequest)(nil),          // 10: dorisgo.bepb.InsertRequest
+	(*InsertJob)(nil),              // 11: dorisgo.bepb.InsertJob
+	(*InsertReply)(nil),            // 12: dorisgo.bepb.InsertReply
+	(*DirectWriteRequest)(nil),     // 13: dorisgo.bepb.DirectWriteRequest
+	(*DirectHead)(nil),             // 14: dorisgo.bepb.DirectHead
+	(*DirectReply)(nil),            // 15: dorisgo.bepb.DirectReply
+	(*DirectRefusal)(nil),          // 16: dorisgo.bepb.DirectRefusal
+	(*LoadDataRequest)(nil),        // 17: dorisgo.bepb.LoadDataRequest
+	(*LoadDataHead)(nil),           // 18: dorisgo.bepb.LoadDataHead
+	(*LoadDataReply)(nil),          // 19: dorisgo.bepb.LoadDataReply
+	(*ColumnDesc)(nil),             // 20: dorisgo.bepb.ColumnDesc
+	(*Rowset)(nil),                 // 21: dorisgo.bepb.Rowset
+	(*PartialUpdate)(nil),          // 22: dorisgo.bepb.PartialUpdate
+	(*HasKeysRequest)(nil),         // 23: dorisgo.bepb.HasKeysRequest
+	(*HasKeysReply)(nil),           // 24: dorisgo.bepb.HasKeysReply
+	(*CopyTabletRequest)(nil),      // 25: dorisgo.bepb.CopyTabletRequest
+	(*CopyTabletReply)(nil),        // 26: dorisgo.bepb.CopyTabletReply
+	(*WriteRowsetsRequest)(nil),    // 27: dorisgo.bepb.WriteRowsetsRequest
+	(*WriteRowsetsReply)(nil),      // 28: dorisgo.bepb.WriteRowsetsReply
+	(*TabletReplica)(nil),          // 29: dorisgo.bepb.TabletReplica
+	(*PublishTablet)(nil),          // 30: dorisgo.bepb.PublishTablet
+	(*PartitionsRequest)(nil),      // 31: dorisgo.bepb.PartitionsRequest
+	(*PartitionTxns)(nil),          // 32: dorisgo.bepb.PartitionTxns
+	(*PartitionsReply)(nil),        // 33: dorisgo.bepb.PartitionsReply
+	(*PublishedTxns)(nil),          // 34: dorisgo.bepb.PublishedTxns
+	(*WrittenRowsets)(nil),         // 35: dorisgo.bepb.WrittenRowsets
+	(*HeldReplica)(nil),            // 36: dorisgo.bepb.HeldReplica
+	(*PartitionBase)(nil),          // 37: dorisgo.bepb.PartitionBase
+	(*TabletHole)(nil),             // 38: dorisgo.bepb.TabletHole
+	(*PublishVersion)(nil),         // 39: dorisgo.bepb.PublishVersion
+	(*PublishRequest)(nil),         // 40: dorisgo.bepb.PublishRequest
+	(*PublishReply)(nil),           // 41: dorisgo.bepb.PublishReply
+	(*CloneTabletRequest)(nil),     // 42: dorisgo.bepb.CloneTabletRequest
+	(*CloneTabletReply)(nil),       // 43: dorisgo.bepb.CloneTabletReply
+	(*FetchTabletRequest)(nil),     // 44: dorisgo.bepb.FetchTabletRequest
+	(*FetchTabletChunk)(nil),       // 45: dorisgo.bepb.FetchTabletChunk
+	(*FetchTabletPlan)(nil),        // 46: dorisgo.bepb.FetchTabletPlan
+	(*FetchRowset)(nil),            // 47: dorisgo.bepb.FetchRowset
+	(*CheckTabletRequest)(nil),     // 48: dorisgo.bepb.CheckTabletRequest
+	(*CheckTabletReply)(nil),       // 49: dorisgo.bepb.CheckTabletReply
+	(*BuildIndexRequest)(nil),      // 50: dorisgo.bepb.BuildIndexRequest
+	(*BuildIndexReply)(nil),        // 51: dorisgo.bepb.BuildIndexReply
+	(*DistrustReplicaRequest)(nil), // 52: dorisgo.bepb.DistrustReplicaRequest
+	(*DistrustReplicaReply)(nil),   // 53: dorisgo.bepb.DistrustReplicaReply
+	(*SalvageRequest)(nil),         // 54: dorisgo.bepb.SalvageRequest
+	(*SalvageReply)(nil),           // 55: dorisgo.bepb.SalvageReply
+	(*LostRowset)(nil),             // 56: dorisgo.bepb.LostRowset
+	(*ScanTablet)(nil),             // 57: dorisgo.bepb.ScanTablet
+	(*PinFilesRequest)(nil),        // 58: dorisgo.bepb.PinFilesRequest
+	(*LookupRequest)(nil),          // 59: dorisgo.bepb.LookupRequest
+	(*TableLookup)(nil),            // 60: dorisgo.bepb.TableLookup
+	(*TabletLookup)(nil),           // 61: dorisgo.bepb.TabletLookup
+	(*LookupReply)(nil),            // 62: dorisgo.bepb.LookupReply
+	(*LookupRows)(nil),             // 63: dorisgo.bepb.LookupRows
+	(*QueryTable)(nil),             // 64: dorisgo.bepb.QueryTable
+	(*Prefilter)(nil),              // 65: dorisgo.bepb.Prefilter
+	(*PathTest)(nil),               // 66: dorisgo.bepb.PathTest
+	(*ColumnPattern)(nil),          // 67: dorisgo.bepb.ColumnPattern
+	(*ViewMatch)(nil),              // 68: dorisgo.bepb.ViewMatch
+	(*SqlEdit)(nil),                // 69: dorisgo.bepb.SqlEdit
+	(*ColumnDomain)(nil),           // 70: dorisgo.bepb.ColumnDomain
+	(*Shortcut)(nil),               // 71: dorisgo.bepb.Shortcut
+	(*FirstRows)(nil),              // 72: dorisgo.bepb.FirstRows
+	(*Summary)(nil),                // 73: dorisgo.bepb.Summary
+	(*Extreme)(nil),                // 74: dorisgo.bepb.Extreme
+	(*WordCondition)(nil),          // 75: dorisgo.bepb.WordCondition
+	(*TextSearch)(nil),             // 76: dorisgo.bepb.TextSearch
+	(*SharedQuery)(nil),            // 77: dorisgo.bepb.SharedQuery
+	(*QueryPart)(nil),              // 78: dorisgo.bepb.QueryPart
+	(*QueryRequest)(nil),           // 79: dorisgo.bepb.QueryRequest
+	(*SortedPicks)(nil),            // 80: dorisgo.bepb.SortedPicks
+	(*FileScan)(nil),               // 81: dorisgo.bepb.FileScan
+	(*Outfile)(nil),                // 82: dorisgo.bepb.Outfile
+	(*QueryChunk)(nil),             // 83: dorisgo.bepb.QueryChunk
+	(*FragmentProfile)(nil),        // 84: dorisgo.bepb.FragmentProfile
+	(*SealRequest)(nil),            // 85: dorisgo.bepb.SealRequest
+	(*SealReply)(nil),              // 86: dorisgo.bepb.SealReply
+	(*FlushRequest)(nil),           // 87: dorisgo.bepb.FlushRequest
+	(*FlushReply)(nil),             // 88: dorisgo.bepb.FlushReply
+	(*AwaitCatalogRequest)(nil),    // 89: dorisgo.bepb.AwaitCatalogRequest
+	(*AwaitCatalogReply)(nil),      // 90: dorisgo.bepb.AwaitCatalogReply
+	(*StatusRequest)(nil),          // 91: dorisgo.bepb.StatusRequest
+	(*Vitals)(nil),                 // 92: dorisgo.bepb.Vitals
+	(*Probe)(nil),                  // 93: dorisgo.bepb.Probe
+	(*StatusReply)(nil),            // 94: dorisgo.bepb.StatusReply
+	(*TableActivity)(nil),          // 95: dorisgo.bepb.TableActivity
+	(*OpenGroup)(nil),              // 96: dorisgo.bepb.OpenGroup
+	(*LoadSecond)(nil),             // 97: dorisgo.bepb.LoadSecond
+	(*TrashRequest)(nil),           // 98: dorisgo.bepb.TrashRequest
+	(*TrashReply)(nil),             // 99: dorisgo.bepb.TrashReply
+	(*RootTrash)(nil),              // 100: dorisgo.bepb.RootTrash
+	(*StreamLoadsRequest)(nil),     // 101: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 102: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 103: dorisgo.bepb.StreamLoadRecord
+	(*MeasureTabletRequest)(nil),   // 104: dorisgo.bepb.MeasureTabletRequest
+	(*MeasureTabletReply)(nil),     // 105: dorisgo.bepb.MeasureTabletReply
+	nil,                            // 106: dorisgo.bepb.Reading.VersionsEntry
+	nil,                            // 107: dorisgo.bepb.DirectReply.HeadersEntry
+	nil,                            // 108: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 109: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 110: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 111: dorisgo.bepb.PinFilesRequest.KnownEntry
+	nil,                            // 112: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 113: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 114: dorisgo.bepb.Vitals.PeersEntry
+	nil,                            // 115: dorisgo.bepb.Vitals.FrontendsEntry
+	nil,                            // 116: dorisgo.bepb.Vitals.DisksEntry
+	nil,                            // 117: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 118: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 119: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 120: dorisgo.bepb.RestoreTabletRequest
+	(*RenewFilesRequest)(nil),      // 121: dorisgo.bepb.RenewFilesRequest
+	(*CheckJobRequest)(nil),        // 122: dorisgo.bepb.CheckJobRequest
+	(*RoutineJob)(nil),             // 123: dorisgo.bepb.RoutineJob
+	(*CoolTabletRequest)(nil),      // 124: dorisgo.bepb.CoolTabletRequest
+	(*ResourceRequest)(nil),        // 125: dorisgo.bepb.ResourceRequest
+	(*RepositoryReply)(nil),        // 126: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 127: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 128: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 129: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 130: dorisgo.bepb.RenewFilesReply
+	(*KafkaTopic)(nil),             // 131: dorisgo.bepb.KafkaTopic
+	(*TaskReport)(nil),             // 132: dorisgo.bepb.TaskReport
+	(*CoolTabletReply)(nil),        // 133: dorisgo.bepb.CoolTabletReply
+	(*ResourceReply)(nil),          // 134: dorisgo.bepb.ResourceReply
 }
 var file_bepb_be_proto_depIdxs = []int32{
-	21,  // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
-	4,   // 1: dorisgo.bepb.LoadItem.turn:type_name -> dorisgo.bepb.Turn
-	2,   // 2: dorisgo.bepb.LoadItem.overwrite:type_name -> dorisgo.bepb.Overwrite
-	3,   // 3: dorisgo.bepb.Overwrite.read:type_name -> dorisgo.bepb.Reading
-	105, // 4: dorisgo.bepb.Reading.versions:type_name -> dorisgo.bepb.Reading.VersionsEntry
-	8,   // 5: dorisgo.bepb.GroupsReply.groups:type_name -> dorisgo.bepb.GroupProgress
-	10,  // 6: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
-	78,  // 7: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
-	1,   // 8: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
-	5,   // 9: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
-	13,  // 10: dorisgo.bepb.DirectWriteRequest.head:type_name -> dorisgo.bepb.DirectHead
-	106, // 11: dorisgo.bepb.DirectReply.headers:type_name -> dorisgo.bepb.DirectReply.HeadersEntry
-	15,  // 12: dorisgo.bepb.DirectReply.refusals:type_name -> dorisgo.bepb.DirectRefusal
-	17,  // 13: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	107, // 14: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
-	19,  // 15: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
-	19,  // 16: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
-	20,  // 17: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
-	28,  // 18: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	108, // 19: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
-	31,  // 20: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
-	35,  // 21: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
-	33,  // 22: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
-	34,  // 23: dorisgo.bepb.PartitionsReply.written:type_name -> dorisgo.bepb.WrittenRowsets
-	31,  // 24: dorisgo.bepb.PublishedTxns.txns:type_name -> dorisgo.bepb.PartitionTxns
-	28,  // 25: dorisgo.bepb.PartitionBase.replicas:type_name -> dorisgo.bepb.TabletReplica
-	29,  // 26: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
-	38,  // 27: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
-	36,  // 28: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	109, // 29: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
-	37,  // 30: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
-	28,  // 31: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
-	36,  // 32: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
-	45,  // 33: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
-	46,  // 34: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
-	0,   // 35: dorisgo.bepb.SalvageRequest.step:type_name -> dorisgo.bepb.SalvageRequest.Step
-	55,  // 36: dorisgo.bepb.SalvageReply.lost:type_name -> dorisgo.bepb.LostRowset
-	19,  // 37: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
-	56,  // 38: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
-	110, // 39: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
-	59,  // 40: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
-	19,  // 41: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
-	60,  // 42: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
-	56,  // 43: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
-	62,  // 44: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
-	19,  // 45: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
-	56,  // 46: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	77,  // 47: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
-	19,  // 48: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
-	74,  // 49: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
-	69,  // 50: dorisgo.bepb.QueryTable.domains:type_name -> dorisgo.bepb.ColumnDomain
-	70,  // 51: dorisgo.bepb.QueryTable.shortcut:type_name -> dorisgo.bepb.Shortcut
-	67,  // 52: dorisgo.bepb.QueryTable.view:type_name -> dorisgo.bepb.ViewMatch
-	66,  // 53: dorisgo.bepb.QueryTable.patterns:type_name -> dorisgo.bepb.ColumnPattern
-	65,  // 54: dorisgo.bepb.QueryTable.path_tests:type_name -> dorisgo.bepb.PathTest
-	64,  // 55: dorisgo.bepb.QueryTable.prefilter:type_name -> dorisgo.bepb.Prefilter
-	69,  // 56: dorisgo.bepb.PathTest.values:type_name -> dorisgo.bepb.ColumnDomain
-	69,  // 57: dorisgo.bepb.ViewMatch.times:type_name -> dorisgo.bepb.ColumnDomain
-	68,  // 58: dorisgo.bepb.ViewMatch.edits:type_name -> dorisgo.bepb.SqlEdit
-	71,  // 59: dorisgo.bepb.Shortcut.first:type_name -> dorisgo.bepb.FirstRows
-	72,  // 60: dorisgo.bepb.Shortcut.summary:type_name -> dorisgo.bepb.Summary
-	69,  // 61: dorisgo.bepb.FirstRows.regular:type_name -> dorisgo.bepb.ColumnDomain
-	73,  // 62: dorisgo.bepb.Summary.extremes:type_name -> dorisgo.bepb.Extreme
-	74,  // 63: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
-	75,  // 64: dorisgo.bepb.WordCondition.search:type_name -> dorisgo.bepb.TextSearch
-	78,  // 65: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	78,  // 66: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	76,  // 67: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	63,  // 68: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	19,  // 69: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	80,  // 70: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	81,  // 71: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	79,  // 72: dorisgo.bepb.QueryRequest.sorted_picks:type_name -> dorisgo.bepb.SortedPicks
-	111, // 73: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	19,  // 74: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	112, // 75: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	19,  // 76: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	83,  // 77: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	113, // 78: dorisgo.bepb.Vitals.peers:type_name -> dorisgo.bepb.Vitals.PeersEntry
-	114, // 79: dorisgo.bepb.Vitals.frontends:type_name -> dorisgo.bepb.Vitals.FrontendsEntry
-	115, // 80: dorisgo.bepb.Vitals.disks:type_name -> dorisgo.bepb.Vitals.DisksEntry
-	116, // 81: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	94,  // 82: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	96,  // 83: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	91,  // 84: dorisgo.bepb.StatusReply.vitals:type_name -> dorisgo.bepb.Vitals
-	95,  // 85: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	99,  // 86: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
-	102, // 87: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	92,  // 88: dorisgo.bepb.Vitals.PeersEntry.value:type_name -> dorisgo.bepb.Probe
-	92,  // 89: dorisgo.bepb.Vitals.FrontendsEntry.value:type_name -> dorisgo.bepb.Probe
-	92,  // 90: dorisgo.bepb.Vitals.DisksEntry.value:type_name -> dorisgo.bepb.Probe
-	26,  // 91: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	78,  // 92: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	90,  // 93: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	6,   // 94: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
-	88,  // 95: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	84,  // 96: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	41,  // 97: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	43,  // 98: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	47,  // 99: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	22,  // 100: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	24,  // 101: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
-	49,  // 102: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
-	103, // 103: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
-	51,  // 104: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	53,  // 105: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
-	30,  // 106: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	117, // 107: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	118, // 108: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	119, // 109: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	97,  // 110: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
-	100, // 111: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	9,   // 112: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	16,  // 113: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	12,  // 114: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
-	57,  // 115: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
-	120, // 116: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
-	121, // 117: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
-	122, // 118: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
-	123, // 119: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
-	124, // 120: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
-	27,  // 121: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	82,  // 122: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	93,  // 123: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	7,   // 124: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	89,  // 125: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	85,  // 126: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	42,  // 127: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	44,  // 128: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	48,  // 129: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	23,  // 130: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	25,  // 131: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	50,  // 132: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	104, // 133: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
-	52,  // 134: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	54,  // 135: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
-	32,  // 136: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	125, // 137: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	126, // 138: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	127, // 139: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	98,  // 140: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
-	101, // 141: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	11,  // 142: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	18,  // 143: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	14,  // 144: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
-	128, // 145: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	129, // 146: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	130, // 147: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
-	131, // 148: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
-	132, // 149: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
-	133, // 150: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
-	121, // [121:151] is the sub-list for method output_type
-	91,  // [91:121] is the sub-list for method input_type
-	91,  // [91:91] is the sub-list for extension type_name
-	91,  // [91:91] is the sub-list for extension extendee
-	0,   // [0:91] is the sub-list for field type_name
+	22,  // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
+	5,   // 1: dorisgo.bepb.LoadItem.turn:type_name -> dorisgo.bepb.Turn
+	3,   // 2: dorisgo.bepb.LoadItem.overwrite:type_name -> dorisgo.bepb.Overwrite
+	2,   // 3: dorisgo.bepb.LoadItem.parts:type_name -> dorisgo.bepb.LoadPart
+	4,   // 4: dorisgo.bepb.Overwrite.read:type_name -> dorisgo.bepb.Reading
+	106, // 5: dorisgo.bepb.Reading.versions:type_name -> dorisgo.bepb.Reading.VersionsEntry
+	9,   // 6: dorisgo.bepb.GroupsReply.groups:type_name -> dorisgo.bepb.GroupProgress
+	11,  // 7: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
+	79,  // 8: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
+	1,   // 9: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
+	6,   // 10: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
+	14,  // 11: dorisgo.bepb.DirectWriteRequest.head:type_name -> dorisgo.bepb.DirectHead
+	107, // 12: dorisgo.bepb.DirectReply.headers:type_name -> dorisgo.bepb.DirectReply.HeadersEntry
+	16,  // 13: dorisgo.bepb.DirectReply.refusals:type_name -> dorisgo.bepb.DirectRefusal
+	18,  // 14: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
+	108, // 15: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	20,  // 16: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
+	20,  // 17: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
+	21,  // 18: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
+	29,  // 19: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
+	109, // 20: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	32,  // 21: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
+	36,  // 22: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
+	34,  // 23: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
+	35,  // 24: dorisgo.bepb.PartitionsReply.written:type_name -> dorisgo.bepb.WrittenRowsets
+	32,  // 25: dorisgo.bepb.PublishedTxns.txns:type_name -> dorisgo.bepb.PartitionTxns
+	29,  // 26: dorisgo.bepb.PartitionBase.replicas:type_name -> dorisgo.bepb.TabletReplica
+	30,  // 27: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
+	39,  // 28: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
+	37,  // 29: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
+	110, // 30: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	38,  // 31: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
+	29,  // 32: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
+	37,  // 33: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
+	46,  // 34: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
+	47,  // 35: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
+	0,   // 36: dorisgo.bepb.SalvageRequest.step:type_name -> dorisgo.bepb.SalvageRequest.Step
+	56,  // 37: dorisgo.bepb.SalvageReply.lost:type_name -> dorisgo.bepb.LostRowset
+	20,  // 38: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
+	57,  // 39: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
+	111, // 40: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
+	60,  // 41: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
+	20,  // 42: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
+	61,  // 43: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
+	57,  // 44: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
+	63,  // 45: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
+	20,  // 46: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
+	57,  // 47: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
+	78,  // 48: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	20,  // 49: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
+	75,  // 50: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
+	70,  // 51: dorisgo.bepb.QueryTable.domains:type_name -> dorisgo.bepb.ColumnDomain
+	71,  // 52: dorisgo.bepb.QueryTable.shortcut:type_name -> dorisgo.bepb.Shortcut
+	68,  // 53: dorisgo.bepb.QueryTable.view:type_name -> dorisgo.bepb.ViewMatch
+	67,  // 54: dorisgo.bepb.QueryTable.patterns:type_name -> dorisgo.bepb.ColumnPattern
+	66,  // 55: dorisgo.bepb.QueryTable.path_tests:type_name -> dorisgo.bepb.PathTest
+	65,  // 56: dorisgo.bepb.QueryTable.prefilter:type_name -> dorisgo.bepb.Prefilter
+	70,  // 57: dorisgo.bepb.PathTest.values:type_name -> dorisgo.bepb.ColumnDomain
+	70,  // 58: dorisgo.bepb.ViewMatch.times:type_name -> dorisgo.bepb.ColumnDomain
+	69,  // 59: dorisgo.bepb.ViewMatch.edits:type_name -> dorisgo.bepb.SqlEdit
+	72,  // 60: dorisgo.bepb.Shortcut.first:type_name -> dorisgo.bepb.FirstRows
+	73,  // 61: dorisgo.bepb.Shortcut.summary:type_name -> dorisgo.bepb.Summary
+	70,  // 62: dorisgo.bepb.FirstRows.regular:type_name -> dorisgo.bepb.ColumnDomain
+	74,  // 63: dorisgo.bepb.Summary.extremes:type_name -> dorisgo.bepb.Extreme
+	75,  // 64: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
+	76,  // 65: dorisgo.bepb.WordCondition.search:type_name -> dorisgo.bepb.TextSearch
+	79,  // 66: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	79,  // 67: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	77,  // 68: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	64,  // 69: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	20,  // 70: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	81,  // 71: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	82,  // 72: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	80,  // 73: dorisgo.bepb.QueryRequest.sorted_picks:type_name -> dorisgo.bepb.SortedPicks
+	112, // 74: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	20,  // 75: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	113, // 76: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	20,  // 77: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	84,  // 78: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	114, // 79: dorisgo.bepb.Vitals.peers:type_name -> dorisgo.bepb.Vitals.PeersEntry
+	115, // 80: dorisgo.bepb.Vitals.frontends:type_name -> dorisgo.bepb.Vitals.FrontendsEntry
+	116, // 81: dorisgo.bepb.Vitals.disks:type_name -> dorisgo.bepb.Vitals.DisksEntry
+	117, // 82: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	95,  // 83: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	97,  // 84: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	92,  // 85: dorisgo.bepb.StatusReply.vitals:type_name -> dorisgo.bepb.Vitals
+	96,  // 86: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	100, // 87: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
+	103, // 88: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	93,  // 89: dorisgo.bepb.Vitals.PeersEntry.value:type_name -> dorisgo.bepb.Probe
+	93,  // 90: dorisgo.bepb.Vitals.FrontendsEntry.value:type_name -> dorisgo.bepb.Probe
+	93,  // 91: dorisgo.bepb.Vitals.DisksEntry.value:type_name -> dorisgo.bepb.Probe
+	27,  // 92: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	79,  // 93: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	91,  // 94: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	7,   // 95: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
+	89,  // 96: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	85,  // 97: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	42,  // 98: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	44,  // 99: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	48,  // 100: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	23,  // 101: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	25,  // 102: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
+	50,  // 103: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
+	104, // 104: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
+	52,  // 105: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	54,  // 106: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
+	31,  // 107: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	118, // 108: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	119, // 109: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	120, // 110: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	98,  // 111: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
+	101, // 112: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	10,  // 113: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	17,  // 114: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	13,  // 115: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
+	58,  // 116: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
+	121, // 117: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
+	122, // 118: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
+	123, // 119: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
+	124, // 120: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
+	125, // 121: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
+	28,  // 122: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	83,  // 123: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	94,  // 124: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	8,   // 125: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	90,  // 126: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	86,  // 127: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	43,  // 128: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	45,  // 129: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	49,  // 130: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	24,  // 131: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	26,  // 132: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	51,  // 133: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	105, // 134: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
+	53,  // 135: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	55,  // 136: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
+	33,  // 137: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	126, // 138: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	127, // 139: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	128, // 140: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	99,  // 141: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	102, // 142: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	12,  // 143: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	19,  // 144: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	15,  // 145: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
+	129, // 146: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	130, // 147: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	131, // 148: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
+	132, // 149: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
+	133, // 150: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
+	134, // 151: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
+	122, // [122:152] is the sub-list for method output_type
+	92,  // [92:122] is the sub-list for method input_type
+	92,  // [92:92] is the sub-list for extension type_name
+	92,  // [92:92] is the sub-list for extension extendee
+	0,   // [0:92] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -9310,17 +9389,17 @@ func file_bepb_be_proto_init() {
 	file_bepb_cold_proto_init()
 	file_bepb_files_proto_init()
 	file_bepb_routine_proto_init()
-	file_bepb_be_proto_msgTypes[18].OneofWrappers = []any{}
-	file_bepb_be_proto_msgTypes[69].OneofWrappers = []any{}
+	file_bepb_be_proto_msgTypes[19].OneofWrappers = []any{}
 	file_bepb_be_proto_msgTypes[70].OneofWrappers = []any{}
 	file_bepb_be_proto_msgTypes[71].OneofWrappers = []any{}
+	file_bepb_be_proto_msgTypes[72].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   116,
+			NumMessages:   117,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -489,7 +489,7 @@ type EnsureTableRequest struct {
 	Table   string          `protobuf:"bytes,4,opt,name=table,proto3" json:"table,omitempty"`
 	Columns []*WantedColumn `protobuf:"bytes,5,rep,name=columns,proto3" json:"columns,omitempty"`
 	// A new table is sorted by its first key_columns columns, partitioned by the column time,
-	// and has an index of the words of the column searched, if one is named. Without time, it is a UNIQUE KEY table.
+	// and has an index of the words of the column searched, if one is named. Without time, or with unique, it is a UNIQUE KEY table.
 	KeyColumns int32  `protobuf:"varint,6,opt,name=key_columns,json=keyColumns,proto3" json:"key_columns,omitempty"`
 	Time       string `protobuf:"bytes,7,opt,name=time,proto3" json:"time,omitempty"`
 	Searched   string `protobuf:"bytes,8,opt,name=searched,proto3" json:"searched,omitempty"`
@@ -499,7 +499,9 @@ type EnsureTableRequest struct {
 	Series  bool   `protobuf:"varint,10,opt,name=series,proto3" json:"series,omitempty"`
 	Indexed string `protobuf:"bytes,11,opt,name=indexed,proto3" json:"indexed,omitempty"`
 	// hashed names the column that chooses the bucket of a partitioned table. Without it, rows go to random buckets.
-	Hashed        string `protobuf:"bytes,12,opt,name=hashed,proto3" json:"hashed,omitempty"`
+	Hashed string `protobuf:"bytes,12,opt,name=hashed,proto3" json:"hashed,omitempty"`
+	// From feature level 8 on.
+	Unique        bool `protobuf:"varint,13,opt,name=unique,proto3" json:"unique,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -616,6 +618,13 @@ func (x *EnsureTableRequest) GetHashed() string {
 		return x.Hashed
 	}
 	return ""
+}
+
+func (x *EnsureTableRequest) GetUnique() bool {
+	if x != nil {
+		return x.Unique
+	}
+	return false
 }
 
 type WantedColumn struct {
@@ -3936,7 +3945,9 @@ type CommitRequest struct {
 	// Takes the place of txn_id, from feature level 5 on.
 	Draft *Draft `protobuf:"bytes,18,opt,name=draft,proto3" json:"draft,omitempty"`
 	// The rows are a partial update.
-	Partial       bool `protobuf:"varint,19,opt,name=partial,proto3" json:"partial,omitempty"`
+	Partial bool `protobuf:"varint,19,opt,name=partial,proto3" json:"partial,omitempty"`
+	// txn.Claim.Derived, from feature level 8 on.
+	Derived       []byte `protobuf:"bytes,20,opt,name=derived,proto3" json:"derived,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4109,6 +4120,13 @@ func (x *CommitRequest) GetPartial() bool {
 		return x.Partial
 	}
 	return false
+}
+
+func (x *CommitRequest) GetDerived() []byte {
+	if x != nil {
+		return x.Derived
+	}
+	return nil
 }
 
 // txn.Draft: rows that were written before they had a transaction.
@@ -7560,7 +7578,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x14AddPartitionsRequest\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\fR\acommand\"*\n" +
 	"\x12AddPartitionsReply\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xcb\x02\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\xe3\x02\n" +
 	"\x12EnsureTableRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06client\x18\x02 \x01(\tR\x06client\x12\x0e\n" +
@@ -7575,7 +7593,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x06series\x18\n" +
 	" \x01(\bR\x06series\x12\x18\n" +
 	"\aindexed\x18\v \x01(\tR\aindexed\x12\x16\n" +
-	"\x06hashed\x18\f \x01(\tR\x06hashed\"\\\n" +
+	"\x06hashed\x18\f \x01(\tR\x06hashed\x12\x16\n" +
+	"\x06unique\x18\r \x01(\bR\x06unique\"\\\n" +
 	"\fWantedColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x12\n" +
@@ -7956,7 +7975,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\aversion\x18\x02 \x01(\x03R\aversion\x123\n" +
 	"\atablets\x18\x03 \x03(\v2\x19.dorisgo.fepb.TabletWriteR\atablets\x12\x18\n" +
 	"\amirrors\x18x \x01(\x03R\amirrors\x12\x14\n" +
-	"\x05quick\x18\x04 \x01(\bR\x05quick\"\xac\x05\n" +
+	"\x05quick\x18\x04 \x01(\bR\x05quick\"\xc6\x05\n" +
 	"\rCommitRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x15\n" +
@@ -7982,7 +8001,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x04next\x18\x10 \x01(\fR\x04next\x12\x1a\n" +
 	"\bprogress\x18\x11 \x01(\fR\bprogress\x12)\n" +
 	"\x05draft\x18\x12 \x01(\v2\x13.dorisgo.fepb.DraftR\x05draft\x12\x18\n" +
-	"\apartial\x18\x13 \x01(\bR\apartial\"\xe4\x01\n" +
+	"\apartial\x18\x13 \x01(\bR\apartial\x12\x18\n" +
+	"\aderived\x18\x14 \x01(\fR\aderived\"\xe4\x01\n" +
 	"\x05Draft\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x19\n" +
 	"\bmade_fsm\x18\x02 \x01(\x03R\amadeFsm\x12\x19\n" +

@@ -5974,7 +5974,9 @@ type CommitTxn struct {
 	// From feature level 5 on.
 	Draft *Draft `protobuf:"bytes,16,opt,name=draft,proto3" json:"draft,omitempty"`
 	// From feature level 7 on.
-	Partial       bool `protobuf:"varint,17,opt,name=partial,proto3" json:"partial,omitempty"`
+	Partial bool `protobuf:"varint,17,opt,name=partial,proto3" json:"partial,omitempty"`
+	// From feature level 8 on.
+	Derived       []byte `protobuf:"bytes,18,opt,name=derived,proto3" json:"derived,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6154,6 +6156,13 @@ func (x *CommitTxn) GetPartial() bool {
 		return x.Partial
 	}
 	return false
+}
+
+func (x *CommitTxn) GetDerived() []byte {
+	if x != nil {
+		return x.Derived
+	}
+	return nil
 }
 
 // txn.Draft.
@@ -7767,7 +7776,7 @@ const file_metapb_command_proto_rawDesc = "" +
 	" \x01(\tR\vcoordinator\x12'\n" +
 	"\x04uses\x18( \x03(\v2\x13.dorisgo.metapb.UseR\x04uses\x12\x18\n" +
 	"\abarrier\x18) \x01(\x03R\abarrier\x12-\n" +
-	"\x12witness_boot_epoch\x18\xa0\x01 \x01(\x04R\x10witnessBootEpoch\"\xef\x05\n" +
+	"\x12witness_boot_epoch\x18\xa0\x01 \x01(\x04R\x10witnessBootEpoch\"\x89\x06\n" +
 	"\tCommitTxn\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12+\n" +
 	"\x05owner\x18\x02 \x01(\v2\x15.dorisgo.metapb.OwnerR\x05owner\x12?\n" +
@@ -7794,7 +7803,8 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x04next\x18\x0e \x01(\fR\x04next\x124\n" +
 	"\bprogress\x18\x0f \x01(\v2\x18.dorisgo.metapb.ProgressR\bprogress\x12+\n" +
 	"\x05draft\x18\x10 \x01(\v2\x15.dorisgo.metapb.DraftR\x05draft\x12\x18\n" +
-	"\apartial\x18\x11 \x01(\bR\apartial\"\xe4\x01\n" +
+	"\apartial\x18\x11 \x01(\bR\apartial\x12\x18\n" +
+	"\aderived\x18\x12 \x01(\fR\aderived\"\xe4\x01\n" +
 	"\x05Draft\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x19\n" +
 	"\bmade_fsm\x18\x02 \x01(\x03R\amadeFsm\x12\x19\n" +

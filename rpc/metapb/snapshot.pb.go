@@ -1389,7 +1389,7 @@ func (x *MissingState) GetVersions() []int64 {
 	return nil
 }
 
-// HeldTokens are those of one committed transaction.
+// txn.Held.
 type HeldTokens struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	TableId    int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
@@ -1399,7 +1399,10 @@ type HeldTokens struct {
 	BeginFsm   int64                  `protobuf:"varint,5,opt,name=begin_fsm,json=beginFsm,proto3" json:"begin_fsm,omitempty"`
 	CommitFsm  int64                  `protobuf:"varint,6,opt,name=commit_fsm,json=commitFsm,proto3" json:"commit_fsm,omitempty"`
 	// 12 bytes each.
-	Tokens        []byte `protobuf:"bytes,7,opt,name=tokens,proto3" json:"tokens,omitempty"`
+	Tokens []byte `protobuf:"bytes,7,opt,name=tokens,proto3" json:"tokens,omitempty"`
+	// From feature level 8 on.
+	Kind          uint32 `protobuf:"varint,8,opt,name=kind,proto3" json:"kind,omitempty"`
+	DbId          int64  `protobuf:"varint,9,opt,name=db_id,json=dbId,proto3" json:"db_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1481,6 +1484,20 @@ func (x *HeldTokens) GetTokens() []byte {
 		return x.Tokens
 	}
 	return nil
+}
+
+func (x *HeldTokens) GetKind() uint32 {
+	if x != nil {
+		return x.Kind
+	}
+	return 0
+}
+
+func (x *HeldTokens) GetDbId() int64 {
+	if x != nil {
+		return x.DbId
+	}
+	return 0
 }
 
 // SnapshotEnd is the last record.
@@ -1642,7 +1659,7 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\ttablet_id\x18\x01 \x01(\x03R\btabletId\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x02 \x01(\x03R\tbackendId\x12\x1a\n" +
-	"\bversions\x18\x03 \x03(\x03R\bversions\"\xc9\x01\n" +
+	"\bversions\x18\x03 \x03(\x03R\bversions\"\xf2\x01\n" +
 	"\n" +
 	"HeldTokens\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x15\n" +
@@ -1653,7 +1670,9 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\tbegin_fsm\x18\x05 \x01(\x03R\bbeginFsm\x12\x1d\n" +
 	"\n" +
 	"commit_fsm\x18\x06 \x01(\x03R\tcommitFsm\x12\x16\n" +
-	"\x06tokens\x18\a \x01(\fR\x06tokens\"'\n" +
+	"\x06tokens\x18\a \x01(\fR\x06tokens\x12\x12\n" +
+	"\x04kind\x18\b \x01(\rR\x04kind\x12\x13\n" +
+	"\x05db_id\x18\t \x01(\x03R\x04dbId\"'\n" +
 	"\vSnapshotEnd\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecordsB\x1bZ\x19dorisgo/rpc/metapb;metapbb\x06proto3"
 

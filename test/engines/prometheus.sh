@@ -35,6 +35,32 @@ prometheus_on() {
 # finds PORT QUERY succeeds if the query has a result.
 finds() { [[ $(curl -fs "http://127.0.0.1:$1/api/v1/query" --data-urlencode "query=$2") == *'"value"'* ]]; }
 
+# lose_replies points url at a relay that drops every third reply.
+lose_replies() {
+  local relay
+  relay=$(free_ports 1)
+  background relay python3 test/engines/drop_replies.py "$relay" "$(port fe_http)"
+  url=http://127.0.0.1:$relay
+}
+
+# has_lost NUMBER succeeds once the relay has dropped so many acknowledgements.
+has_lost() { [ "$(grep -c 'dropped 20' "$dir/relay.log")" -ge "$1" ]; }
+
+lost_replies() {
+  local own
+  workplace "$1"
+  sender "$1"
+  lose_replies
+  own=$(free_ports 1)
+  prometheus_on "$own" <<EOF
+scrape_configs: [{job_name: self, static_configs: [{targets: ['127.0.0.1:$own']}]}]
+remote_write: [{url: '$url/prometheus/$1/api/v1/write', basic_auth: {username: sender, password: secret}}]
+EOF
+  soon 120 has_lost 4
+  arrives "$1" 'SELECT count(*) > 500, count(*) - count(DISTINCT id, time) FROM samples' 1,0
+}
+row 'prometheus, lost replies' "Debian's" lost_replies
+
 # One Prometheus is set up as the manual says, one asks without TLS, and one knows only the frontend. The rules wait five minutes.
 alerts() {
   # shellcheck disable=SC2034 # cluster_start reads bin
@@ -129,6 +155,7 @@ loki_push() {
   workplace "$1"
   sender "$1"
   build_collector 2>"$dir/build.log" || { cat "$dir/build.log" && return 1; }
+  lose_replies
   listener=$(free_ports 1)
   manual connectors.md loki: |
     sed -E "s|http://db1:8030|$url|; s|otlp/\w+|otlp/$1|; s/(0.0.0.0)?:3100/127.0.0.1:$listener/; s/user:password/sender:secret/" >"$dir/collector.yaml"
@@ -139,5 +166,9 @@ loki_push() {
     NODE_PATH=$2/node_modules timeout 1m node test/engines/loki.js "http://127.0.0.1:$listener" $form
     arrives "$1" "SELECT count(*), count(DISTINCT body) FROM otel_logs WHERE body MATCH_ALL 'line zürich' AND log_attributes['form'] = '$form'" 100,100
   done
+  soon 60 grep -q 'Will retry' "$dir/collector.log"
+  soon 60 has_lost 1
+  sleep 10 # the first retry comes within 7.5 s
+  arrives "$1" 'SELECT count(*) FROM otel_logs' 200
 }
-row 'winston-loki 6.1.7 through the collector' 0.146.0 loki_push 'npm winston-loki@6.1.7 winston@3.19.0'
+row 'winston-loki 6.1.7 through the collector, lost replies' 0.146.0 loki_push 'npm winston-loki@6.1.7 winston@3.19.0'

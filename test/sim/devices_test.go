@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -18,12 +19,15 @@ import (
 	"dorisgo/meta"
 	"dorisgo/rpc/peer"
 	"dorisgo/test/effort"
+	"dorisgo/value"
 )
 
 // deviceTable takes bursts of small direct writes, which share loads and are forwarded. It is in the database d, where
-// nothing erases its rows. No request is sent twice.
+// nothing erases its rows. The protocols with tables of their own write into a database of the same name.
 type deviceTable struct {
 	name string
+	// upToDate says that the cluster has started at this build's feature level. Any other gets no retries.
+	upToDate bool
 
 	mu       sync.Mutex
 	requests []*deviceRequest
@@ -33,7 +37,16 @@ type deviceTable struct {
 type deviceRequest struct {
 	id, rows int64
 	acked    bool
+
+	path, contentType string
+	body              []byte
+	// An acknowledgement has this status, and this in its text.
+	status int
+	answer string
 }
+
+// linesPerRequest bounds the lines of a request, so that one number can say both id and line.
+const linesPerRequest = 4
 
 const badLine = -1
 
@@ -41,33 +54,44 @@ const badLine = -1
 var badFields = []string{`small="open`, "small=1.5", "small=1000i"}
 
 func defineDevices(d *drawnTable, rng *rand.Rand) {
-	d.devices = &deviceTable{name: d.name + "_devices"}
-	d.chores = append(d.chores, fmt.Sprintf("CREATE TABLE IF NOT EXISTS d.%s (time DATETIME(6) NOT NULL, n BIGINT, line BIGINT, small TINYINT) %s KEY(time, n, line) %s DISTRIBUTED BY HASH(n) %s)",
+	d.devices = &deviceTable{name: d.name + "_devices", upToDate: d.c.oldLevel == 0}
+	d.chores = append(d.chores, fmt.Sprintf("CREATE TABLE IF NOT EXISTS d.%s (time DATETIME(6) NOT NULL, n BIGINT, line BIGINT, small TINYINT, message STRING, doc VARIANT) %s KEY(time, n, line) %s DISTRIBUTED BY HASH(n) %s)",
 		d.devices.name, oneOf(rng, "DUPLICATE", "DUPLICATE", "UNIQUE"), oneOf(rng, "", "AUTO PARTITION BY RANGE (date_trunc(time, 'day')) ()"), d.c.tableProperties()))
 }
 
-// sendBurst sends some requests at about the same time, most of them to one node and in one mode.
+// sendBurst sends some requests at about the same time, most of them to one node and in one mode. Those without an
+// answer are sent again to any node, and so are some whose answer counts as lost.
 func sendBurst(_ context.Context, a actor) {
 	t, nodes := a.table.devices, a.table.c.nodes()
 	usualNode, usualMode := oneOf(a.rng, nodes...), oneOf(a.rng, a.table.modes...)
+	protocol := oneOf(a.rng, "influx", "influx", "bulk", "otlp", "prometheus")
+	if !t.upToDate {
+		protocol = "influx"
+	}
 	var burst sync.WaitGroup
 	for range 2 + a.rng.IntN(8) {
 		to, how := usualNode, usualMode
 		if a.rng.IntN(5) == 0 {
 			to, how = oneOf(a.rng, nodes...), oneOf(a.rng, a.table.modes...)
 		}
-		r, lines := t.newRequest(a.rng)
+		r, tries := t.newRequest(a.rng, protocol), []*node{to}
+		if t.upToDate {
+			tries = append(tries, oneOf(a.rng, nodes...), oneOf(a.rng, nodes...))
+		}
 		patience := oneOf(a.rng, upTo(a.rng, 20*time.Millisecond), a.client.maxWait, a.client.maxWait, a.client.maxWait, a.client.maxWait)
+		losesAnswers := a.rng.IntN(5) == 0
 		burst.Go(func() {
-			status, text := a.client.post(patience, to.httpAddr()+"/write?db=d", how, "", []byte(strings.Join(lines, "\n")))
-			want, wantText := http.StatusNoContent, ""
-			if len(lines) > int(r.rows) {
-				want, wantText = http.StatusBadRequest, fmt.Sprintf("partial write: 1 of %d points rejected", len(lines))
-			}
-			acked := status == want && strings.Contains(text, wantText)
-			a.table.c.note(a.table.name, "request %d, %s, acknowledged %t: %s through %s: %d %s", r.id, a.feature, acked, how, to.name, status, text)
-			if !acked && status != 0 && status != http.StatusServiceUnavailable {
-				a.table.c.problem("%s: the request %q gets %d %s", t.name, lines, status, text)
+			acked := false
+			for _, to := range tries {
+				status, text := a.client.post(patience, to.httpAddr()+r.path, how, r.contentType, r.body)
+				ok := status == r.status && strings.Contains(text, r.answer)
+				a.table.c.note(a.table.name, "request %d, %s, acknowledged %t: %s %s through %s: %d %s", r.id, a.feature, ok, protocol, how, to.name, status, text)
+				if !ok && status != 0 && status != http.StatusServiceUnavailable {
+					a.table.c.problem("%s: the request %q gets %d %s", t.name, r.body, status, text)
+				}
+				if acked, patience = acked || ok, a.client.maxWait; acked && !losesAnswers {
+					break
+				}
 			}
 			t.mu.Lock()
 			defer t.mu.Unlock()
@@ -77,22 +101,47 @@ func sendBurst(_ context.Context, a actor) {
 	burst.Wait()
 }
 
-func (t *deviceTable) newRequest(rng *rand.Rand) (r *deviceRequest, lines []string) {
+func (t *deviceTable) newRequest(rng *rand.Rand, protocol string) *deviceRequest {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	r = &deviceRequest{id: int64(len(t.requests)), rows: 1 + rng.Int64N(3)}
+	r := &deviceRequest{id: int64(len(t.requests)), rows: 1 + rng.Int64N(linesPerRequest-1), status: http.StatusOK}
 	t.requests = append(t.requests, r)
-	at := time.Now()
+	at := time.Now().Truncate(time.Millisecond).Add(time.Microsecond)
 	if rng.IntN(20) == 0 {
 		at = at.AddDate(0, 0, -rng.IntN(oldestRow))
 	}
+	var lines []string
+	var samples []prompb.Sample
 	for line := range r.rows {
-		lines = append(lines, fmt.Sprintf("%s n=%di,line=%di %d", t.name, r.id, line, at.Truncate(time.Microsecond).UnixNano()))
+		switch number := r.id*linesPerRequest + line; protocol {
+		case "influx":
+			lines = append(lines, fmt.Sprintf("%s n=%di,line=%di %d", t.name, r.id, line, at.UnixNano()))
+		case "bulk":
+			lines = append(lines, fmt.Sprintf("{\"index\":{}}\n{\"@timestamp\":%q,\"n\":%d,\"line\":%d}\n", at.Format(time.RFC3339Nano), r.id, line))
+		case "otlp":
+			lines = append(lines, fmt.Sprintf(`{"timeUnixNano":"%d","severityNumber":%d}`, at.UnixNano(), number))
+		default:
+			samples = append(samples, prompb.Sample{Timestamp: at.UnixMilli() + line, Value: float64(number)})
+		}
 	}
-	if rng.IntN(6) == 0 {
-		lines = slices.Insert(lines, rng.IntN(len(lines)+1), fmt.Sprintf("%s n=%di,line=%di,%s", t.name, r.id, badLine, oneOf(rng, badFields...)))
+	switch protocol {
+	case "influx":
+		r.path, r.status = "/write?db=d", http.StatusNoContent
+		if rng.IntN(6) == 0 {
+			lines = slices.Insert(lines, rng.IntN(len(lines)+1), fmt.Sprintf("%s n=%di,line=%di,%s %d", t.name, r.id, badLine, oneOf(rng, badFields...), at.UnixNano()))
+			r.status, r.answer = http.StatusBadRequest, fmt.Sprintf("partial write: 1 of %d points rejected", len(lines))
+		}
+		r.body = []byte(strings.Join(lines, "\n"))
+	case "bulk":
+		r.path, r.body, r.answer = "/elasticsearch/d/"+t.name+"/_bulk", []byte(strings.Join(lines, "")), `"errors":false`
+	case "otlp":
+		r.path, r.contentType, r.answer = "/otlp/"+t.name+"/v1/logs", "application/json", "{}"
+		r.body = []byte(`{"resourceLogs":[{"scopeLogs":[{"logRecords":[` + strings.Join(lines, ",") + `]}]}]}`)
+	default:
+		message, _ := (&prompb.WriteRequest{Timeseries: []prompb.TimeSeries{{Labels: []prompb.Label{{Name: "__name__", Value: "n"}}, Samples: samples}}}).Marshal()
+		r.path, r.body, r.status = "/prometheus/"+t.name+"/api/v1/write", snappy.Encode(nil, message), http.StatusNoContent
 	}
-	return r, lines
+	return r
 }
 
 // auditDevices demands each good row of an acknowledged request once, and those of another request once or not at all.
@@ -103,6 +152,26 @@ func (d *drawnTable) auditDevices() (wrong []string) {
 	rows, err := readTable(&drawnTable{c: d.c, name: "d"}, t.name, func(b *block.Block, i int) row { return row{b.Col(1).Int64(i), b.Col(2).Int64(i)} }, func([]row) {})
 	if err != nil {
 		return []string{err.Error()}
+	}
+	for _, name := range []string{"otel_logs", "samples"} {
+		var table *meta.Table
+		d.c.view(func(st *meta.State) {
+			if db := st.DatabaseByName(t.name); db != nil {
+				table = st.TableByName(db.ID, name)
+			}
+		})
+		if table == nil {
+			continue
+		}
+		at := slices.IndexFunc(table.Columns, func(c meta.Column) bool { return c.Name == "severity_number" || c.Name == "value" })
+		more, err := readTable(&drawnTable{c: d.c, name: t.name}, name, func(b *block.Block, i int) row {
+			number, _ := strconv.ParseInt(string(value.AppendText(nil, b.Col(at).Type(), b.Col(at).Raw(i))), 10, 64)
+			return row{number / linesPerRequest, number % linesPerRequest}
+		}, func([]row) {})
+		if err != nil {
+			return []string{err.Error()}
+		}
+		rows = append(rows, more...)
 	}
 	stored := counted(rows)
 	for _, r := range t.requests {

@@ -360,3 +360,24 @@ func TestASaturatedBackendPassesLoadsOn(t *testing.T) {
 		}
 	})
 }
+
+// A backend that has no answer to a forwarded load with a token takes the load itself. The first try commits too, sooner or later.
+func TestAForwardedLoadWithATokenNeedsNoRetry(t *testing.T) {
+	for name, fault := range map[string]func(*node){"killed": (*node).kill, "without power": (*node).powerOff} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, automatic, func(c *cluster) {
+				c.createMeasurement("m", "DUPLICATE")
+				owner, sender := c.backendOf("m")
+				cl := c.client()
+				cl.mustSendLines(sender, "m n=1i")
+				c.before(1, event{kind: reply, node: owner, name: peer.LoadService}, func(*op) { fault(owner) })
+				cl.mustSendLines(sender, "m n=2i 1000000000")
+				c.heal()
+				time.Sleep(30 * time.Second)
+				if got := c.measured("m"); !slices.Equal(got, []int64{0, 1, 2}) {
+					c.problem("the table has %v", got)
+				}
+			})
+		})
+	}
+}

@@ -22,7 +22,7 @@
 //   - each message of Kafka that a Routine Load should have loaded is there once;
 //   - each drawn table has the rows that its model demands, none that it forbids, and no expired partition;
 //   - each acknowledged sample of a remote write is there, with the row of series by which PromQL finds it;
-//   - each small direct write has its own answer, and its good rows are there once if it was acknowledged;
+//   - each small direct write has its own answer, and its good rows are there once if it was acknowledged, however often it was sent;
 //   - no INSERT that was sent after a swap of tables is in the retired one;
 //   - all replicas of a tablet have the same rows, and all frontends the same metadata;
 //   - if the nodes have zones, each tablet is in as many of them as it can be;

@@ -84,7 +84,7 @@ func documentUpdates(s *session, w sender) {
 
 	w.items(index, "201", `index big {"a":"`+strings.Repeat("x", 90_000)+`"}`)
 	w.want("/elasticsearch/"+index+"/_bulk", strings.Repeat(`{"update":{"_id":"big"}}`+"\n"+`{"doc":{}}`+"\n", 50), 200, "send smaller batches")
-	w.items("updated/logs", "201", `index a {}`)
+	w.want("/elasticsearch/updated/logs/_bulk", `{"index":{}}`+"\n{}", 200, `"errors":false`)
 	w.items("updated/logs", "400", `update a {"doc":{},"doc_as_upsert":true}`)
 }
 

@@ -111,7 +111,8 @@ func documentDeletes(s *session, w sender) {
 	s.exec("CREATE TABLE gone.wider (_id VARCHAR(9), n INT DEFAULT '1') UNIQUE KEY(_id, n)" + rest)
 	s.exec("CREATE TABLE gone.seq (_id VARCHAR(9), n INT) UNIQUE KEY(_id)" + rest + " PROPERTIES ('function_column.sequence_col' = 'n')")
 	s.exec("CREATE TABLE gone.merged (_id VARCHAR(9), n INT REPLACE) AGGREGATE KEY(_id)" + rest)
-	for _, table := range []string{"wider", "seq", "merged", "made"} {
+	s.exec("CREATE TABLE gone.plain (_id VARCHAR(9), n INT) DUPLICATE KEY(_id)" + rest)
+	for _, table := range []string{"wider", "seq", "merged", "plain"} {
 		w.want(path+table+"/_bulk", put("a")+remove("a"), 200, "UNIQUE KEY(_id)")
 		s.want("SELECT _id FROM gone."+table, "a")
 	}

@@ -199,8 +199,8 @@ func influxBodies(s *session, w sender) {
 
 func bulkDocuments(s *session, w sender) {
 	w.want("/elasticsearch/shipped/_bulk", `{"create":{"_index":"app-2023.11.14"}}
-{"@timestamp":"2023-11-14T22:13:20Z","message":"a java.lang.NullPointerException","host":{"name":"h1"}}
-{"index":{"_index":"app","_id":"7"}}
+{"@timestamp":"2023-11-14T22:13:20Z","message":"a java.lang.NullPointerException","host":{"name":"h1"}}`, 200, `"errors":false`)
+	w.want("/elasticsearch/shipped/_bulk", `{"index":{"_index":"app","_id":"7"}}
 {"@timestamp":1700000001000,"n":1}
 {"index":{"_index":"app"}}
 {"@timestamp":"2200-01-01"}

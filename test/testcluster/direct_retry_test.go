@@ -1,0 +1,151 @@
+package testcluster
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+func TestRetriedDirectWrites(t *testing.T) {
+	t.Parallel()
+	o := directOptions(1, 2)
+	o.DefaultLimits.Auto.MaxTables = 100
+	c := startWith(t, o)
+	for name, run := range map[string]func(*session, sender, sender){
+		"rows": retriedRows, "removals": resentAfterRemoval, "bad rows": resentWithMoreGoodRows, "tokens": directTokens, "ids": documentsWithIDs, "crowd": retriedInACrowd,
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := connect(t, c, 0)
+			s.exec("SET read_own_writes = all")
+			run(s, toBackend(t, c, 0), toBackend(t, c, 1))
+		})
+	}
+}
+
+// retriedRows sends each request through one backend, again through the same, and through another.
+func retriedRows(s *session, a, b sender) {
+	document := func(id, stamp string) string {
+		return `{"index":{` + id + `}}` + "\n" + `{"message":"m"` + stamp + "}\n"
+	}
+	at := func(fraction string) string { return `,"@timestamp":"2026-01-02T03:04:05` + fraction + `Z"` }
+	logs := func(records string) string {
+		return `{"resourceLogs":[{"scopeLogs":[{"logRecords":[` + records + `]}]}]}`
+	}
+	const sums = "(time DATETIME(6) NOT NULL, v BIGINT SUM) AGGREGATE KEY(time) DISTRIBUTED BY HASH(time) BUCKETS 1"
+	for i, tc := range []struct {
+		name, path, table, body, create, want string
+	}{
+		{"points", "/write?db=DB", "t", "t v=1i 1000000000\nt v=1i 1000000000", "", "2"},
+		{"a point without a time", "/write?db=DB&precision=h", "t", "t v=1i 1\nt v=1i", "", "6"},
+		{"counts of one second", "/write?db=DB", "t", "t v=1i 1000000000", sums, "3"},
+		{"a count of one nanosecond", "/write?db=DB", "t", "t v=1i 1000000001", sums, "1"},
+		{"a line of a whole second", "/elasticsearch/DB/t/_bulk", "t", document("", at("")), "", "3"},
+		{"lines of one millisecond", "/elasticsearch/DB/t/_bulk", "t", document("", at(".1")) + document("", at(".1")), "", "6"},
+		{"lines of two milliseconds", "/elasticsearch/DB/t/_bulk", "t", document("", at(".1")) + document("", at(".2")), "", "2"},
+		{"a line of one microsecond", "/elasticsearch/DB/t/_bulk", "t", document("", at(".000001")), "", "1"},
+		{"a line without a time", "/elasticsearch/DB/t/_bulk", "t", document("", at(".000001")) + document("", ""), "", "6"},
+		{"an id that is no key", "/elasticsearch/DB/t/_bulk", "t", document(`"_id":"a"`, at("")), "(time DATETIME(6)) DUPLICATE KEY(time)", "1"},
+		{"a log record", "/otlp/DB/v1/logs", "otel_logs", logs(`{"timeUnixNano":"1000000001"}`), "", "1"},
+		{"a log record without a time", "/otlp/DB/v1/logs", "otel_logs", logs(`{}`), "", "3"},
+		{"a span", "/otlp/DB/v1/traces", "otel_traces", `{"resourceSpans":[{"scopeSpans":[{"spans":[{"startTimeUnixNano":"1000000000"}]}]}]}`, "", "1"},
+	} {
+		for _, mode := range []string{"async_mode", "sync_mode", "off_mode"} {
+			if i > 0 && mode != "sync_mode" {
+				continue
+			}
+			db := fmt.Sprint("retry", i, mode)
+			if tc.create != "" {
+				s.exec("CREATE DATABASE " + db)
+				s.exec("CREATE TABLE " + db + ".t " + tc.create)
+			}
+			for _, w := range []sender{a, a, b} {
+				if r := w.post(s.t.Context(), strings.Replace(tc.path, "DB", db, 1), strings.NewReader(tc.body), "group_commit", mode, "Content-Type", "application/json"); r.Code/100 != 2 {
+					s.t.Errorf("%s: %d %s", tc.name, r.Code, r.Body)
+				}
+			}
+			count := "count(*)"
+			if tc.create == sums {
+				count = "sum(v)"
+			}
+			s.want(fmt.Sprintf("SELECT %s /* %s */ FROM %s.%s", count, tc.name, db, tc.table), tc.want)
+		}
+	}
+}
+
+func resentAfterRemoval(s *session, a, b sender) {
+	const path, point = "/write?db=resent", "m v=1i 1000000000"
+	a.want(path, point, 204, "")
+	for _, statements := range []string{
+		"DELETE FROM resent.m WHERE v = 1",
+		"BEGIN; DELETE FROM resent.m WHERE v = 1; INSERT INTO resent.m VALUES ('1970-01-01 12:00', 2); COMMIT",
+		"TRUNCATE TABLE resent.m",
+		"INSERT OVERWRITE TABLE resent.m SELECT * FROM resent.m WHERE v = 2",
+		"ALTER TABLE resent.m DROP PARTITION p19700101000000",
+	} {
+		for statement := range strings.SplitSeq(statements, "; ") {
+			s.exec(statement)
+		}
+		b.want(path, point, 204, "")
+		a.want(path, point, 204, "")
+		s.want("SELECT count(*) /* "+statements+" */ FROM resent.m WHERE v = 1", "1")
+	}
+}
+
+func resentWithMoreGoodRows(s *session, a, _ sender) {
+	const path, points = "/write?db=mended", "m v=1i 1000000000\nm v=1000i 2000000000"
+	s.exec("CREATE DATABASE mended")
+	s.exec("CREATE TABLE mended.m (time DATETIME(6), v TINYINT) DUPLICATE KEY(time)")
+	a.want(path, points, 400, "1 of 2 points rejected")
+	a.want(path, points, 400, "1 of 2 points rejected")
+	s.want("SELECT v FROM mended.m", "1")
+	s.exec("ALTER TABLE mended.m MODIFY COLUMN v INT")
+	a.want(path, points, 204, "")
+	s.want("SELECT max(v) FROM mended.m", "1000")
+}
+
+func directTokens(s *session, a, b sender) {
+	const path = "/write?db=named"
+	a.want(path, "m v=1i\nn v=1i", 204, "", "group_commit_token", "first")
+	b.want(path, "m v=1i\nn v=1i", 204, "", "Idempotency-Key", "first")
+	b.want(path, "m v=1i", 204, "", "group_commit_token", "first", "group_commit_token_number", "2")
+	b.want(path, "m v=2i", 422, "with other rows", "Idempotency-Key", "first")
+	b.want(path, "m v=2i", 400, "1 to 128 bytes", "Idempotency-Key", "")
+	s.want("SELECT (SELECT sum(v) FROM named.m), (SELECT sum(v) FROM named.n)", "2,1")
+}
+
+func documentsWithIDs(s *session, a, b sender) {
+	stamp := time.Now().UTC().Format(time.RFC3339)
+	door := func(state string) string {
+		return `{"index":{"_id":"front"}}` + "\n" + `{"@timestamp":"` + stamp + `","message":"` + state + `"}` + "\n"
+	}
+	s.exec("CREATE DATABASE expiring PROPERTIES ('ttl' = '7d')")
+	for _, db := range []string{"lasting", "expiring"} {
+		for i, state := range []string{"open", "locked", "open"} {
+			[]sender{a, b}[i%2].want("/elasticsearch/"+db+"/doors/_bulk", door(state), 200, `"errors":false`)
+		}
+		a.want("/elasticsearch/"+db+"/doors/_bulk", strings.Repeat(`{"index":{}}`+"\n"+`{"message":"no id"}`+"\n", 2), 200, `"errors":false`)
+		s.want("SELECT message FROM "+db+".doors ORDER BY 1", "no id", "no id", "open")
+	}
+	s.want("SELECT table_schema FROM information_schema.partitions WHERE table_name = 'doors' AND partition_expression IS NOT NULL GROUP BY 1", "expiring")
+}
+
+// retriedInACrowd has the tries of a request meet in one shared load or group, beside rows without tokens.
+func retriedInACrowd(s *session, a, b sender) {
+	const requests = 40
+	a.want("/write?db=crowd", "m v=0i 1", 204, "")
+	for round, mode := range []string{"async_mode", "sync_mode"} {
+		var all sync.WaitGroup
+		for i := range requests {
+			for _, w := range []sender{a, a, b} {
+				all.Go(func() {
+					w.want("/write?db=crowd", fmt.Sprintf("m v=%di %d\nm v=%[1]di %[2]d", 1+i, 2+round), 204, "", "group_commit", mode)
+				})
+			}
+			all.Go(func() { a.want("/write?db=crowd", "m v=-1i", 204, "", "group_commit", mode) })
+		}
+		all.Wait()
+	}
+	s.want("SELECT sum(v > 0), sum(greatest(v, 0)), sum(v < 0) FROM crowd.m", fmt.Sprintf("%d,%d,%d", 4*requests, 2*requests*(requests+1), 2*requests))
+}
