@@ -93,7 +93,7 @@ type BeginTxn struct {
 	Coordinator string
 	WallMs      int64
 	// Uses make it a table lease, which follows the async groups below Barrier. TableEpoch and
-	// SchemaVersion are ignored then, and a repeat renews it for TimeoutMs.
+	// SchemaVersion are not checked then, and a repeat renews it for TimeoutMs.
 	Uses    []txn.Use
 	Barrier int64
 	// WitnessBootEpoch is the incarnation that created the second of Group.Copies.

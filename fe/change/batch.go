@@ -163,7 +163,7 @@ func (b *batch) run(ctx context.Context, store Store) {
 
 // plan collects the tables, and the keys that are read of each.
 func (b *batch) plan() (Lease, map[int64]*keySet) {
-	lease, keys := Lease{Label: b.members[0].Label, Earlier: b.earlier, Visible: b.members[0].Visible}, map[int64]*keySet{}
+	lease, keys := Lease{Label: b.members[0].Label, Earlier: b.earlier, Visible: b.members[0].Visible, Claim: b.members[0].Claim}, map[int64]*keySet{}
 	for _, m := range b.members {
 		for _, c := range m.Checks {
 			lease.Read = append(lease.Read, c.Tables...)

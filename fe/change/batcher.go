@@ -10,6 +10,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
 )
 
@@ -32,12 +33,23 @@ type Lease struct {
 	// Earlier bounds the wait for earlier rows, which then fails as doriserr.Blocked, and
 	// Visible that for these to become visible.
 	Earlier, Visible time.Duration
+	Claim            Claim
+}
+
+// Claim is the tokens that a commit takes. The commit fails if another transaction has one of them.
+type Claim struct {
+	// Table is the one that the tokens belong to, or nil if there are none.
+	Table  *meta.Table
+	Tokens []txn.Token
+	// BeginBy is that of meta.State.CheckToken.
+	BeginBy int64
 }
 
 // Request is steps that take effect together or not at all.
 type Request struct {
 	Steps  []*Step
 	Checks []Check
+	Claim  Claim
 	// Label, which may be empty, is that of Lease.
 	Label string
 	// Visible bounds all waits for earlier rows together, and that for its own.
@@ -95,7 +107,7 @@ func (b *Batcher) Close() {
 // After any error but doriserr.Unknown nothing is stored.
 func (b *Batcher) Commit(ctx context.Context, r Request) (Counts, *bepb.LoadReply, error) {
 	earlier := max(r.Visible, 2*batchWait)
-	if r.Label == "" && len(r.Checks) == 0 {
+	if r.Label == "" && len(r.Checks) == 0 && r.Claim.Table == nil {
 		start, m := time.Now(), newMember(ctx, r)
 		if !b.enter(m) {
 			return Counts{}, nil, doriserr.New(doriserr.Stopping, "the frontend is stopping")

@@ -39,6 +39,8 @@ type LeaseRequest struct {
 	Read, Blind []*meta.Table
 	// Label is the client's, if there is one.
 	Label string
+	// TokenTable, unless it is nil, is the table that the tokens of Lease.Claim belong to.
+	TokenTable *meta.Table
 	// Visible bounds the wait for its own rows to become visible, and Earlier that for earlier
 	// ones; if it is 0, Visible does.
 	Visible, Earlier time.Duration
@@ -111,6 +113,10 @@ func (r *LeaseRequest) begin(host string, wait time.Duration) *fepb.BeginRequest
 	b := &fepb.BeginRequest{
 		RequestId: id[:], DbId: tables[0].DBID, TableId: tables[0].ID, SchemaVersion: tables[0].SchemaVersion, Label: cmp.Or(r.Label, txn.InsertLabel(id)),
 		TimeoutMs: leaseTime.Milliseconds(), WaitMs: max(wait.Milliseconds(), 1), Source: int32(txn.InsertStreaming), Coordinator: "FE: " + host,
+	}
+	if t := r.TokenTable; t != nil {
+		b.DbId, b.TableId, b.SchemaVersion, b.TableEpoch = t.DBID, t.ID, t.SchemaVersion, t.Epoch
+		tables = append(tables, t)
 	}
 	for i, t := range tables {
 		if !slices.ContainsFunc(b.Uses, func(u *fepb.Use) bool { return u.TableId == t.ID && u.SchemaVersion == t.SchemaVersion }) {
@@ -245,6 +251,19 @@ func (l *Lease) Delete(table *meta.Table, p block.Predicate) {
 	r.deletes = append(r.deletes, block.AppendPredicate(nil, p))
 }
 
+// Claim makes the commit take tokens. After the FSM time beginBy, another attempt may have stored them and been forgotten.
+func (l *Lease) Claim(tokens []txn.Token, beginBy int64) (err error) {
+	for _, t := range tokens {
+		l.commit.Tokens = txn.Tokens(l.commit.Tokens).Append(t)
+	}
+	l.d.Catalog.View(func(st *meta.State) {
+		if len(tokens) > 0 && st.Clock() > beginBy {
+			err = doriserr.New(doriserr.ExceededLimit, "the change was held up for more than %d s and was not stored: send it again with the same token", txn.TokenDelayMs/1000)
+		}
+	})
+	return err
+}
+
 func (l *Lease) of(table *meta.Table) *tableRows {
 	i := slices.IndexFunc(l.rows, func(r tableRows) bool { return r.table.ID == table.ID })
 	if i < 0 {
@@ -324,6 +343,9 @@ func (l *Lease) note(replies ...*bepb.LoadReply) error {
 // answered may have another attempt on its way.
 func (l *Lease) decide(ctx context.Context) (*fepb.CommitReply, error) {
 	out, err := peer.Ask(ctx, l.d.Leader(), fepb.FrontendClient.Commit, &l.commit)
+	if len(out.GetTaken()) > 0 {
+		err = doriserr.New(doriserr.Deadlock, "another transaction has just stored the same group_commit_token; try restarting transaction")
+	}
 	if err == nil {
 		return out, nil
 	}

@@ -62,7 +62,11 @@ func (in *inserter) keepBadRows(ctx context.Context, p *insertPlan, st *statemen
 	}
 	// A statement that is planned again after a schema change has stored its bad rows already.
 	if numbers := bad.Numbers(); st.kept == nil || !slices.Equal(st.kept, numbers) {
-		err := bad.Keep(from, st.token, func(rows *block.Block, token txn.Token) error {
+		of := st.token
+		if st.log != nil { // the statements of a transaction may have the same token and rows
+			of.Sum += uint32(len(st.log.writes))
+		}
+		err := bad.Keep(from, of, func(rows *block.Block, token txn.Token) error {
 			item := newLoad(st.id, bad.Into(), rows, max(mode, meta.SyncMode)) // as durable as the statement's rows
 			putToken(item, token, st.beginBy)
 			reply, err := in.loader.send(in.withDeadline(ctx, st, mode), bad.Into(), item)

@@ -40,11 +40,14 @@ func (c changeStore) Rows(ctx context.Context, t *meta.Table, keys *block.Block)
 }
 
 func (c changeStore) UnderLease(ctx context.Context, r change.Lease, compute func(context.Context, func(*meta.Table, *block.Block)) error) (*bepb.LoadReply, error) {
-	request := dispatch.LeaseRequest{Read: r.Read, Blind: r.Blind, Label: r.Label, Visible: r.Visible, Earlier: r.Earlier}
+	request := dispatch.LeaseRequest{Read: r.Read, Blind: r.Blind, Label: r.Label, Visible: r.Visible, Earlier: r.Earlier, TokenTable: r.Claim.Table}
 	return c.srv.Dispatch.WithLease(ctx, request, func(ctx context.Context, t *dispatch.Lease) error {
 		for _, d := range r.Deletes {
 			t.Delete(d.Table, d.Predicate)
 		}
-		return compute(ctx, t.Write)
+		if err := compute(ctx, t.Write); err != nil {
+			return err
+		}
+		return t.Claim(r.Claim.Tokens, r.Claim.BeginBy)
 	})
 }

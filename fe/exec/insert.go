@@ -34,6 +34,7 @@ type inserter struct {
 	rows    spareBlock
 	spare   *bepb.LoadItem
 	riders  riders
+	batch   splitBatch
 	// deadline bounds the INSERTs that join groups.
 	deadline sharedDeadline
 }
@@ -55,9 +56,12 @@ type statement struct {
 	computed bool
 	// kept has the numbers of the bad rows that have been stored.
 	kept []int64
-	// token is zero if the statement has none. checkToken sets token.Sum and beginBy.
+	// comment is the key of the token in the statement's comment, or 0.
+	comment uint64
+	// token is zero if the statement has none. checkToken sets beginBy, and in a transaction log.
 	token   txn.Token
 	beginBy int64
+	log     *tokenLog
 
 	// ctx bounds all tries to store the rows, and end releases ctx.
 	ctx context.Context
@@ -68,7 +72,7 @@ type statement struct {
 func (in *inserter) run(ctx context.Context, id [16]byte, sql []byte, w *output) (int64, error) {
 	st := &statement{id: id}
 	h, err := in.parse(sql, st)
-	st.token.Key = in.tokenKey(st.token.Key) // even a statement that fails uses up its token
+	st.token.Key = in.tokenKey(st.comment) // even a statement that fails uses up its token
 	if err != nil {
 		return 0, err
 	}
@@ -78,7 +82,7 @@ func (in *inserter) run(ctx context.Context, id [16]byte, sql []byte, w *output)
 // runPrepared runs a prepared INSERT whose parameters are bound. Each prepared statement keeps a plan of its own.
 func (in *inserter) runPrepared(ctx context.Context, p *preparedInsert, w *output) (int64, error) {
 	st := &p.running
-	*st = statement{id: in.newID(), text: p.SQL, prepared: p, params: &p.params, token: txn.Token{Key: in.tokenKey(p.token)}}
+	*st = statement{id: in.newID(), text: p.SQL, prepared: p, params: &p.params, comment: p.token, token: txn.Token{Key: in.tokenKey(p.token)}}
 	st.reused = p.ran && p.plan.target != nil
 	in.cached, p.plan = p.plan, in.cached
 	rows, err := in.load(ctx, p.Header, st, w)
@@ -90,7 +94,7 @@ func (in *inserter) runPrepared(ctx context.Context, p *preparedInsert, w *outpu
 // parse reads a statement up to its values, and gives st the text and the token of the statement's comment.
 func (in *inserter) parse(sql []byte, st *statement) (h *insert.Header, err error) {
 	noBackslash := in.vars.NoBackslashEscapes()
-	st.text, st.token.Key, err = insert.CutToken(sql, noBackslash)
+	st.text, st.comment, err = insert.CutToken(sql, noBackslash)
 	if err == nil {
 		h, err = in.headers.Parse(st.text, noBackslash)
 	}
@@ -115,13 +119,16 @@ func (in *inserter) withDeadline(ctx context.Context, st *statement, mode meta.C
 }
 
 // load plans a statement and stores its rows. It starts again if the table is altered or replaced meanwhile.
-func (in *inserter) load(ctx context.Context, h *insert.Header, st *statement, w *output) (int64, error) {
+func (in *inserter) load(ctx context.Context, h *insert.Header, st *statement, w *output) (_ int64, err error) {
 	defer func() {
+		in.noteOutcome(st, err)
 		if st.end != nil {
 			st.end()
 		}
 	}()
-	var err error
+	if err := in.completeToken(h, st); err != nil {
+		return 0, err
+	}
 	for tries := 0; tries < planTries; {
 		var rows int64
 		rows, err = in.loadOnce(ctx, h, st, w)

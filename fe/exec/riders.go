@@ -81,7 +81,7 @@ func (in *inserter) readRider(ctx context.Context, next *rider, mode meta.Commit
 	}
 	r, h := &in.riders, in.riderHeader(next)
 	table := r.plan.table
-	if h == nil || next.st.token.Key != 0 || h.Table != r.plan.header.Table || h.Select || h.Replace || h.Ignore {
+	if h == nil || next.st.comment != 0 || h.Table != r.plan.header.Table || h.Select || h.Replace || h.Ignore {
 		return false
 	}
 	if own, _ := in.commitMode(table, h, fromLiterals); own != mode {
@@ -108,7 +108,7 @@ func (in *inserter) riderHeader(next *rider) *insert.Header {
 		}
 		in.riders.binding.bind(&next.Args)
 		next.st = statement{text: p.SQL, prepared: p, params: &in.riders.binding.params}
-		next.st.token.Key = p.token
+		next.st.comment = p.token
 		return p.Header
 	}
 	noBackslash := in.vars.NoBackslashEscapes()

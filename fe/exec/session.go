@@ -109,6 +109,7 @@ func (s *Session) Reset(context.Context) error {
 	s.txns.end()
 	s.locks.ReleaseAll()
 	s.translator.foundRows, s.translator.rowCount, s.views.waiting = 0, 0, nil
+	s.inserts.batch = splitBatch{}
 	s.vars.Reset(s.srv.Catalog.Globals())
 	s.variables.release()
 	s.views.memory.release()

@@ -53,6 +53,7 @@ type terms struct {
 	plan insertPlan
 	// computed says that one of those INSERTs had expressions.
 	computed bool
+	log      tokenLog
 }
 
 // savepoint records the state of a transaction at a SAVEPOINT.
@@ -152,18 +153,28 @@ func (tx *transactions) addRows(p *insertPlan, st *statement, mode meta.CommitMo
 func (tx *transactions) send(ctx context.Context, w *output) (reply *bepb.LoadReply, loaded int, err error) {
 	t := tx.open
 	defer tx.end()
-	if t == nil || t.Empty() {
+	if t == nil || t.Empty() && t.log.table == nil {
 		return nil, 0, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, tx.vars.InsertTimeout())
 	defer cancel()
+	if t.log.table != nil {
+		if err := tx.user.CatchUpToWrite(ctx, false); err != nil {
+			return nil, 0, err
+		}
+	}
+	claim, reply, err := tx.claim(ctx, &t.log)
+	if reply != nil || err != nil || t.Empty() {
+		return reply, 0, err
+	}
 	table, rows := t.Load()
-	if table == nil {
+	// A load has one token at most, and of its own table.
+	if table == nil || claim.Table != nil && (len(claim.Tokens) > 1 || claim.Table.ID != table.ID) {
 		ctx, end := w.UntilGone(ctx)
 		defer end()
 		r := t.Request()
 		r.Label, r.Visible = t.named, tx.visibleWait()
-		_, reply, err = tx.srv.changes.Commit(ctx, r)
+		_, reply, err = tx.commitChange(ctx, r, &t.log)
 		if doriserr.Is(err, doriserr.SchemaChanged) {
 			err = change.Lost("%s", err)
 		}
@@ -173,6 +184,9 @@ func (tx *transactions) send(ctx context.Context, w *output) (reply *bepb.LoadRe
 		item := newLoad(id, table, rows, t.mode)
 		if t.mode == meta.OffMode {
 			item.Label = t.label()
+		}
+		if claim.Table != nil {
+			putToken(item, claim.Tokens[0], claim.BeginBy)
 		}
 		reply, err = tx.loader.send(ctx, table, item)
 		now := tx.loader.alteredTable(ctx, table, err)
@@ -194,6 +208,8 @@ func (tx *transactions) commit(ctx context.Context, id [16]byte, w *output) erro
 		return err
 	case reply == nil:
 		return w.OK(0, 0, "")
+	case loaded == 0 && reply.Duplicate:
+		return w.OK(0, 0, fmt.Sprintf("{'label':'%s', 'status':'VISIBLE', 'txnId':'%d', 'token':'true', 'duplicate':'true'}", reply.Label, reply.TxnId))
 	case loaded == 0:
 		tx.loader.written.Add(reply)
 		if t.plan.table != nil && t.mode != meta.OffMode { // the INSERTs alone would have joined a group
@@ -202,7 +218,7 @@ func (tx *transactions) commit(ctx context.Context, id [16]byte, w *output) erro
 		return w.OK(0, w.warnings(), fmt.Sprintf("{'label':'%s', 'status':'%s', 'txnId':'%d'}", reply.Label, txn.State(reply.State).String(), reply.TxnId))
 	}
 	tx.loader.warnOfReloadedHistory(t.plan.header, t.plan.table)
-	return tx.loader.answer(&receipt{id: id, db: t.plan.db, table: t.plan.table.Name, rows: insert.Result{Loaded: loaded}, computed: t.computed}, reply, w)
+	return tx.loader.answer(&receipt{id: id, db: t.plan.db, table: t.plan.table.Name, rows: insert.Result{Loaded: loaded}, computed: t.computed, hasToken: t.log.table != nil}, reply, w)
 }
 
 // commitOpen commits the open transaction before BEGIN, SET autocommit = 1 and changes of the catalog, as MySQL does.

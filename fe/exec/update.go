@@ -162,7 +162,7 @@ func (up *updater) changeEnv() change.Env {
 // runUpdate changes a UNIQUE KEY table: by key if the condition names whole keys, and otherwise by a query.
 func (up *updater) runUpdate(ctx context.Context, id [16]byte, u *boundUpdate) (n change.Counts, err error) {
 	if step := u.ByKey(); step != nil {
-		n, err = up.runStep(ctx, u.table, step, "")
+		n, err = up.runStep(ctx, u.table, step, "", &tokenLog{})
 		switch {
 		case !u.Moves(err):
 			return n, err
@@ -187,15 +187,15 @@ func (up *updater) runUpdate(ctx context.Context, id [16]byte, u *boundUpdate) (
 	return up.txns.open.Do(ctx, step)
 }
 
-// runStep adds a change by key to the open transaction, or else commits the change.
-func (up *updater) runStep(ctx context.Context, t *meta.Table, step *change.Step, label string) (n change.Counts, err error) {
+// runStep adds a change by key to the open transaction, or else commits the change with the tokens of log.
+func (up *updater) runStep(ctx context.Context, t *meta.Table, step *change.Step, label string, log *tokenLog) (n change.Counts, err error) {
 	defer func() {
 		if err == nil { // or else a batch may still be running the step
 			up.warnShortYear(step.Converted().ShortYear)
 		}
 	}()
 	if joined := up.txns.join(); !joined {
-		n, reply, err := up.srv.changes.Commit(ctx, change.Request{Steps: []*change.Step{step}, Label: label, Visible: up.visibleWait()})
+		n, reply, err := up.commitChange(ctx, change.Request{Steps: []*change.Step{step}, Label: label, Visible: up.visibleWait()}, log)
 		up.loader.noteCommit(reply)
 		return n, err
 	}

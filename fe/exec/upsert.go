@@ -18,7 +18,7 @@ import (
 // stepRunner changes rows by their keys, as an UPDATE does.
 type stepRunner interface {
 	changeEnv() change.Env
-	runStep(ctx context.Context, t *meta.Table, step *change.Step, label string) (change.Counts, error)
+	runStep(ctx context.Context, t *meta.Table, step *change.Step, label string, log *tokenLog) (change.Counts, error)
 }
 
 // parseUpsert reads the row alias and ON DUPLICATE KEY UPDATE that may follow the rows of an INSERT, from pos on.
@@ -77,7 +77,7 @@ func (in *inserter) upsert(ctx context.Context, p *insertPlan, st *statement, on
 	if err != nil {
 		return 0, err
 	}
-	n, err := in.steps.runStep(ctx, p.table, step, p.header.Label)
+	n, err := in.steps.runStep(ctx, p.table, step, p.header.Label, logOf(p.table, st.token))
 	if err == nil {
 		err = w.setFirstID(n.FirstID)
 	}

@@ -61,7 +61,7 @@ func TestTokens(t *testing.T) {
 			if len(slices.Compact(txns)) != 1 {
 				t.Errorf("%s, load %d: transactions %v", mode, id, txns)
 			}
-			if err := send(other, fmt.Sprint("t", id), 99); err == nil || !strings.Contains(err.Error(), "1062") {
+			if err := send(s, fmt.Sprint("t", id), 99); err == nil || !strings.Contains(err.Error(), "1062") {
 				t.Errorf("%s, other rows under token %d: %v", mode, id, err)
 			}
 		}
@@ -81,13 +81,9 @@ func TestTokens(t *testing.T) {
 	s.want("SELECT COUNT(*) FROM t WHERE id = 50", "2")
 
 	s.exec("CREATE TABLE u (id INT PRIMARY KEY, n INT)")
-	s.refused("INSERT INTO u VALUES (1, 1) ON DUPLICATE KEY UPDATE n = n + 1", "group_commit_token is not supported")
 	s.refused("/* group_commit_token='a' */ UPDATE u SET n = n + 1 WHERE id = 1", "group_commit_token is not supported")
 	s.refused("UPDATE u SET n = n + 1 WHERE id = 1", "group_commit_token is not supported")
 	s.refused("DELETE FROM u WHERE id = 1", "group_commit_token is not supported")
-	s.exec("BEGIN")
-	s.refused("INSERT INTO u VALUES (1, 1)", "group_commit_token is not supported")
-	s.exec("ROLLBACK")
 	s.refused("SET GLOBAL group_commit_token = 'a'", "SESSION")
 
 	s.exec("TRUNCATE TABLE t")

@@ -7,6 +7,7 @@ MySQLdb is the module of mysqlclient.
 import importlib
 import sys
 import tempfile
+import uuid
 from datetime import date, datetime
 from decimal import Decimal
 
@@ -53,6 +54,31 @@ with tempfile.NamedTemporaryFile("w") as file:
 check("INSERT SELECT", cur.execute("INSERT INTO t (id, name) SELECT id - 2, upper(name) FROM t WHERE id < 0"), 2)
 cur.execute("SELECT name FROM t WHERE id < 0 ORDER BY id")
 check("loaded and copied rows", [name for name, in cur], ["BOB", "ANN", "Bob", "Ann"])
+
+# The drivers split a batch at 1 MB or less, and send each row alone unless the statement begins with INSERT and ends with its values.
+cur.execute("CREATE TABLE sums (id INT, n INT, filler STRING) UNIQUE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1")
+cur.execute("CREATE TABLE events (id INT, n INT, filler STRING)")
+for autocommit in (False, True):
+    conn.autocommit(autocommit)
+    for table, n, sql in (
+        ("events", 5, "/* group_commit_token='a' */ INSERT INTO events VALUES (%s, %s, %s)"),
+        ("events", 5, "INSERT INTO events VALUES (%s, %s, %s) /* group_commit_token='a' */"),
+        ("events", 30000, "INSERT /* group_commit_token='a' */ INTO events VALUES (%s, %s, %s)"),
+        ("events", 30000, "INSERT INTO events VALUES (%s, %s, %s)"),
+        ("sums", 30000, "INSERT /* group_commit_token='a' */ INTO sums VALUES (%s, %s, %s) ON DUPLICATE KEY UPDATE n = n + 1"),
+    ):
+        token, batch = uuid.uuid4().hex, [(i, 1, "x" * 50) for i in range(n)]
+        for attempt in (batch[:-1] + [("bad", 1, "")], batch, batch):
+            cur.execute("SET group_commit_token = %s", ("" if "token" in sql else token,))
+            try:
+                cur.executemany(sql.replace("'a'", repr(token)), attempt)
+                conn.commit()
+            except driver.Error:
+                if attempt is batch:
+                    raise
+        cur.execute(f"SELECT count(DISTINCT id), sum(n) FROM {table}")
+        check(f"{sql}, sent three times with autocommit {autocommit}", cur.fetchone(), (n, n))
+        cur.execute(f"TRUNCATE TABLE {table}")
 
 code = None
 try:
