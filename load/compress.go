@@ -128,7 +128,7 @@ func (u *decompressor) Read(p []byte) (int, error) {
 		}
 		n, err := u.r.Read(p)
 		if u.left -= int64(n); u.left < 0 {
-			return 0, doriserr.New(doriserr.ExceededLimit, "the unpacked body exceeds the limit of %d bytes", u.limit)
+			return 0, TooLarge("the unpacked body exceeds the limit of %d bytes", u.limit)
 		}
 		if errors.Is(err, io.EOF) {
 			if err = u.Close(); err == nil && n == 0 {

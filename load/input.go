@@ -153,7 +153,7 @@ func (in *Input) room() error {
 		if in.end < len(in.buf) {
 			return nil
 		}
-		return doriserr.New(doriserr.ExceededLimit, "a row exceeds the limit of %d bytes (%s); check the line delimiter, enclose and format headers", in.maxRow, RowLimit)
+		return TooLarge("a row exceeds the limit of %d bytes (%s); check the line delimiter, enclose and format headers", in.maxRow, RowLimit)
 	}
 	grown := make([]byte, min(in.maxRow, 2*len(in.buf)))
 	copy(grown, in.buf[:in.end])
@@ -177,4 +177,14 @@ func (in *Input) SkipBOM() error {
 		in.Advance(len(bom))
 	}
 	return nil
+}
+
+// SizeError is an ExceededLimit error that the size of the input has caused, so that a retry would get it again.
+type SizeError struct{ error }
+
+func (e SizeError) Unwrap() error { return e.error }
+
+// TooLarge returns a SizeError.
+func TooLarge(format string, args ...any) error {
+	return SizeError{doriserr.New(doriserr.ExceededLimit, format, args...)}
 }

@@ -41,6 +41,10 @@ var paths = []path{
 }`,
 	}, (*Server).streamLoad},
 	{route.Doc{
+		Pattern: "POST /api/{db}/{table}/_stream_load",
+		Does:    "Works like the POST to a frontend.",
+	}, (*Server).streamLoad},
+	{route.Doc{
 		Pattern: "PUT /api/_http_stream",
 		Does:    "A Stream Load that is described by an INSERT statement in the header `sql`. The statement names the table and converts the fields. See [the guide](stream-load.md#compute-and-filter).",
 	}, (*Server).httpStream},

@@ -46,7 +46,7 @@ func TestRoutesDemandPrivileges(t *testing.T) {
 			continue
 		}
 		path = strings.NewReplacer("{db}", "other", "{table}", "t3").Replace(path)
-		headers := []string{"group_commit", "off_mode", "txn_id", "1", "txn_operation", "abort", "sql", "insert into other.t3 select * from http_stream('format'='csv')"}
+		headers := []string{"Content-Type", "application/json", "group_commit", "off_mode", "txn_id", "1", "txn_operation", "abort", "sql", "insert into other.t3 select * from http_stream('format'='csv')"}
 		if code, body := r.get(method, path, append(headers, "Authorization", "")...); (code == 401) == rule.Open() {
 			t.Errorf("%s without a login: %d %s", route.Pattern, code, body)
 		}
@@ -72,7 +72,7 @@ func TestRoutesRefuseAForeignName(t *testing.T) {
 		method, path, ok := strings.Cut(route.Pattern, " ")
 		if ok && !priv.For("BE "+route.Pattern).Open() && path != "/api/_load_error_log" {
 			path = strings.NewReplacer("{db}", "db", "{table}", "t3").Replace(path)
-			routetest.ForeignName(t, r.s, method, path, "be-1", "sql", "insert into db.t3 select * from http_stream('format'='csv')")
+			routetest.ForeignName(t, r.s, method, path, "be-1", "Content-Type", "application/json", "sql", "insert into db.t3 select * from http_stream('format'='csv')")
 		}
 	}
 }
@@ -108,7 +108,6 @@ func TestSmallPaths(t *testing.T) {
 		{"GET", "/api/none", 404, "Not Found"},
 		{"GET", "/metrics", 404, "Not Found"},
 		{"GET", t3Path, 404, "Not Found"},
-		{"POST", t3Path, 404, "Not Found"},
 		{"GET", "/api/health", 200, `{"status": "OK","msg": "OK"}`},
 		{"GET", "/api/_load_error_log?file=../../etc/passwd", 404, "Not Found"},
 		{"HEAD", "/api/_load_error_log?file=x", 404, ""},

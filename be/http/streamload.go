@@ -22,10 +22,10 @@ func ConnContext(ctx context.Context, _ net.Conn) context.Context {
 	return context.WithValue(ctx, cacheKey{}, &streamload.Cache{})
 }
 
-// streamLoad answers PUT /api/{db}/{table}/_stream_load.
+// streamLoad answers PUT and POST /api/{db}/{table}/_stream_load.
 func (s *Server) streamLoad(w http.ResponseWriter, r *http.Request) {
 	cache, _ := r.Context().Value(cacheKey{}).(*streamload.Cache)
-	s.serveLoad(w, r, streamload.Request{DB: r.PathValue("db"), Table: r.PathValue("table"), Cache: cache})
+	s.serveLoad(w, r, streamload.Request{DB: r.PathValue("db"), Table: r.PathValue("table"), Posted: r.Method == http.MethodPost, Cache: cache})
 }
 
 // httpStream answers PUT /api/_http_stream.
@@ -44,7 +44,12 @@ func (s *Server) serveLoad(w http.ResponseWriter, r *http.Request, d streamload.
 	if r.URL.RawQuery != "" {
 		d.Query = r.URL.Query()
 	}
+	var unfit error
+	if d.Posted {
+		unfit = completePost(r.Header)
+	}
 	load, err := streamload.Open(s.o.Pipeline, d)
+	err = cmp.Or(unfit, err)
 	if err == nil && route.Unframed(r) {
 		w.Header().Set("Connection", "close") // what follows is not a request
 		err = invalid("%s, please set content_length or transfer-encoding=chunked", route.NoLength)
@@ -58,6 +63,9 @@ func (s *Server) serveLoad(w http.ResponseWriter, r *http.Request, d streamload.
 		status = challenge(w, loginErr)
 	}
 	result := load.Finish(cmp.Or(err, loginErr))
+	if d.Posted && !result.Stored() {
+		status = statusOfPost(w, result.Err)
+	}
 	if refused { // the pipeline reports only the loads whose user it knows
 		line := result.Audited()
 		line.User = user.Name

@@ -56,7 +56,7 @@ func (l *Limits) BodyLimit(wholeJSON bool) (key string, bytes int64) {
 // CheckBody refuses a body of n bytes that exceeds BodyLimit.
 func (l *Limits) CheckBody(n int64, wholeJSON bool) error {
 	if key, most := l.BodyLimit(wholeJSON); n > most {
-		return doriserr.New(doriserr.ExceededLimit, "body size %d exceed BE's conf `%s` %d. increase it if you are sure this load is reasonable", n, key, most)
+		return load.TooLarge("body size %d exceed BE's conf `%s` %d. increase it if you are sure this load is reasonable", n, key, most)
 	}
 	return nil
 }

@@ -75,7 +75,7 @@ var headerRules = []headerRule{
 	{"time_zone", inStream, "", setZone},
 	{"exec_mem_limit", inStream | unsummed, "", setMemLimit},
 	{"read_json_by_line", asProperty, "`true`: one object on each line (default)", flag(func(s *Settings) *bool { return &s.JSONForm.ByLine })},
-	{"strip_outer_array", asProperty, "`true`: the body is one array of objects", flag(func(s *Settings) *bool { return &s.JSONForm.StripOuterArray })},
+	{"strip_outer_array", asProperty, "`true`: the body is one array of objects. `auto`: it has objects, or arrays of them", setStrip},
 	{"jsonpaths", asProperty, "the JSON path of each field: `[\"$.id\", \"$.a.b\"]`. A path that no row has gives a warning", func(s *Settings, _, v string) (err error) {
 		s.JSONForm.Paths, err = json.ParsePaths(v)
 		return err
@@ -295,6 +295,15 @@ func setStrict(s *Settings, name, v string) (err error) {
 	}
 	s.strictSet = true
 	return nil
+}
+
+func setStrip(s *Settings, name, v string) (err error) {
+	s.JSONForm.OrObjects = v == "auto"
+	if s.JSONForm.OrObjects {
+		v = "true"
+	}
+	s.JSONForm.StripOuterArray, err = parseFlag(name, v)
+	return err
 }
 
 func oneByte(field func(*Settings) *byte) func(*Settings, string, string) error {

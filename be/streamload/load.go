@@ -21,6 +21,7 @@ import (
 	"dorisgo/load/arrow"
 	"dorisgo/load/csv"
 	"dorisgo/load/json"
+	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/meta/txn"
 )
@@ -56,6 +57,8 @@ type Request struct {
 	Settings map[string]string
 	// Query has the parameters of the URL. A setting among them is refused.
 	Query url.Values
+	// Posted marks a Stream Load by POST.
+	Posted bool
 	// Cache belongs to the client's connection, and may be nil.
 	Cache *Cache
 }
@@ -64,6 +67,7 @@ type Request struct {
 type Load struct {
 	p        *ingest.Pipeline
 	kind     Kind
+	posted   bool
 	header   textproto.MIMEHeader
 	cache    *Cache
 	load     ingest.Load
@@ -77,7 +81,7 @@ type Load struct {
 
 // Open starts a load, and checks all that needs neither user nor table. The caller must call Finish, also after an error.
 func Open(p *ingest.Pipeline, r Request) (*Load, error) {
-	l := &Load{p: p, kind: r.Kind, header: r.Header, cache: r.Cache, setup: r.Cache.take()}
+	l := &Load{p: p, kind: r.Kind, posted: r.Posted, header: r.Header, cache: r.Cache, setup: r.Cache.take()}
 	s := &l.settings
 	p.Open(&l.load, ingest.Request{
 		DB: r.DB, Table: r.Table, Protocol: protocols[r.Kind], Length: r.Length, ClientAddr: r.ClientAddr, Host: r.Host, Options: &s.Options,
@@ -144,6 +148,15 @@ func (l *Load) Map(ctx context.Context, _ *ingest.Load) (*load.Mapping, error) {
 	}
 	if err := s.CheckTable(t); err != nil {
 		return nil, err
+	}
+	if l.posted {
+		// Without a group, only a load of a known length and without a token can share its commit.
+		alone := s.Mode == "" && t.Props.CommitModeOf("", false) == meta.OffMode && (s.token != "" || l.load.Length < 0)
+		if alone {
+			s.Mode = meta.SyncMode.String()
+		}
+		s.Urgent = alone || t.Props.GroupCommitIntervalMs == meta.DefaultIntervalMs // which is longer than senders wait
+		s.Forward = true
 	}
 	if s.parquet && l.p.Spool == nil {
 		return nil, unsupported("format parquet is not supported by this backend")

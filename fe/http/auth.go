@@ -95,7 +95,7 @@ func (s *Server) allowed(r *http.Request, user, db, table string) error {
 	}
 	host, _, _ := net.SplitHostPort(r.RemoteAddr)
 	err := s.o.Frontend.Authorize(r.Context(), priv.Who{User: user, Host: host}, ruleOf(r), meta.Scope{DB: db, Table: table})
-	if _, via, isLoad := strings.Cut(r.Pattern, "/_"); err != nil && isLoad && r.Method == http.MethodPut { // no backend will see this load
+	if _, via, isLoad := strings.Cut(r.Pattern, "/_"); err != nil && isLoad && (r.Method == http.MethodPut || via == "stream_load") { // no backend will see this load
 		s.o.Audit.Load(audit.Load{
 			Module: audit.StreamLoad, Via: via, Client: host, User: user, DB: db, Table: table, Label: r.Header.Get("label"), Status: "Fail", Err: err,
 		})

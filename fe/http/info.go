@@ -12,12 +12,8 @@ import (
 	"dorisgo/meta/priv"
 )
 
-func (s *Server) notFound(w http.ResponseWriter, r *http.Request) {
-	text := "Not Found"
-	if r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, "/_stream_load") {
-		text = "a Stream Load is a PUT, as curl -T sends it, and not a POST"
-	}
-	answer(w, http.StatusNotFound, codeNotFound, text)
+func (s *Server) notFound(w http.ResponseWriter, _ *http.Request) {
+	answer(w, http.StatusNotFound, codeNotFound, "Not Found")
 }
 
 // optional answers with a handler that the node may lack.

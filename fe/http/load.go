@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"dorisgo/doriserr"
 	"dorisgo/internal/route"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -21,6 +22,37 @@ func (s *Server) streamLoad(w http.ResponseWriter, r *http.Request) {
 	refuse := s.redirectTo(w, r, r.PathValue("db"), r.PathValue("table"), false)
 	if refuse != nil {
 		refuse()
+	}
+	s.drain(w, r)
+}
+
+// post answers POST /api/{db}/{table}/_stream_load. It passes the load on to the backend where the table's loads share commits.
+func (s *Server) post(w http.ResponseWriter, r *http.Request) {
+	r = s.beginDrain(w, r)
+	fail := func(code int, status, text string) {
+		writeJSON(w, code, struct{ Status, Message string }{status, text})
+	}
+	q := RouteRequest{DB: r.PathValue("db"), Table: r.PathValue("table"), Mode: meta.SyncMode}
+	var to Route
+	user, err := s.login(r)
+	if err == nil {
+		err = s.allowed(r, user, q.DB, q.Table)
+	}
+	if err == nil {
+		to, err = s.o.Frontend.RouteLoad(r.Context(), q)
+	}
+	switch {
+	case doriserr.Is(err, doriserr.AccessDenied):
+		s.refuse(w, err)
+	case doriserr.Is(err, doriserr.NoPrivilege), doriserr.Is(err, doriserr.WrongObject):
+		fail(http.StatusForbidden, "Fail", err.Error())
+	case err != nil:
+		fail(http.StatusServiceUnavailable, "Fail", err.Error())
+	case route.Unframed(r):
+		fail(http.StatusLengthRequired, "Fail", route.NoLength)
+	default:
+		s.pass(w, r, to.Endpoint, target(r.RequestURI), func(text string) { fail(http.StatusServiceUnavailable, "Unknown", text) })
+		return
 	}
 	s.drain(w, r)
 }
@@ -102,14 +134,19 @@ func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, user string, t
 		redirect(w, r, schemeOf(r), login, to, uri)
 		return
 	}
+	s.pass(w, r, to, uri, func(text string) { failed(w, text) })
+}
+
+// pass has the backend at an address answer the request through this frontend.
+func (s *Server) pass(w http.ResponseWriter, r *http.Request, to Endpoint, uri string, fail func(text string)) {
 	u, err := url.Parse("http://" + to.String() + uri)
 	if err != nil {
-		failed(w, err.Error())
+		fail(err.Error())
 		return
 	}
 	if r.Body != http.NoBody { // the backend bounds how long it may take, but only a read with a deadline gives way on a full port
 		if err := http.NewResponseController(w).SetReadDeadline(time.Now().AddDate(1, 0, 0)); err != nil {
-			failed(w, err.Error())
+			fail(err.Error())
 			return
 		}
 	}
@@ -118,7 +155,7 @@ func (s *Server) dispatch(w http.ResponseWriter, r *http.Request, user string, t
 	}
 	route.Pass(s.transport, w, r, u, func(err error) {
 		s.o.Logger.Warn("cannot pass a load on to its backend", "to", to.String(), "err", err)
-		failed(w, "cannot pass the load on to backend "+to.String()+". It may have taken effect: look up its label before you retry")
+		fail("cannot pass the load on to backend " + to.String() + ". It may have taken effect: retry only with the same label or token")
 	})
 }
 

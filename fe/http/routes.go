@@ -36,6 +36,10 @@ var paths = []path{
 		Answer: "http://root:ticket@be1:8040/api/db/dt/_stream_load?ticket=ticket",
 	}, (*Server).streamLoad, true},
 	{route.Doc{
+		Pattern: "POST /api/{db}/{table}/_stream_load",
+		Does:    "A Stream Load of [JSON in one request](services.md#post-json). There is no redirect, and the HTTP status tells whether the rows are stored. Requests from browsers, which have the header `Origin`, are refused.",
+	}, (*Server).post, true},
+	{route.Doc{
 		Pattern: "PUT /api/_http_stream",
 		Does:    "A Stream Load that is described by an INSERT statement in the header `sql`. The statement names the table and converts the fields. See [the guide](stream-load.md#compute-and-filter).",
 		Example: "/api/_http_stream\nsql: INSERT INTO db.dt SELECT * FROM http_stream(\"format\"=\"csv\", \"column_separator\"=\",\")", Body: sample,

@@ -431,7 +431,6 @@ func TestInfo(t *testing.T) {
 		{"PUT", "/api/db/t3/_load", 200, `{"status":"FAILED","msg":"The mini load operation has been disabled by default, if you need to add disable_mini_load=false in fe.conf."}`},
 		{"PUT", "/api/db/_stream_load_2pc", 200, `{"status":"FAILED","msg":"No transaction id or label selected."}`},
 		{"PUT", "/api/db/t3/_stream_load_2pc", 200, `{"status":"FAILED","msg":"No transaction id or label selected."}`},
-		{"POST", "/api/db/t3/_stream_load", 404, `{"msg":"Not Found","code":404,"data":"a Stream Load is a PUT, as curl -T sends it, and not a POST","count":0}`},
 		{"GET", "/api/none", 404, `{"msg":"Not Found","code":404,"data":"Not Found","count":0}`},
 		{"GET", "/metrics", 404, `{"msg":"Not Found","code":404,"data":"Not Found","count":0}`},
 	} {
@@ -470,7 +469,8 @@ func TestRoutesDemandPrivileges(t *testing.T) {
 		if rule.Open() || rule.Needs() == "a login" {
 			continue
 		}
-		if _, body := ask(t, method, url, "u", "p@:/%25#é", nil, "sql", "insert into other.secret select c1"); !strings.Contains(body, `"code":401`) {
+		res, body = ask(t, method, url, "u", "p@:/%25#é", nil, "sql", "insert into other.secret select c1")
+		if res.StatusCode != http.StatusForbidden && !strings.Contains(body, `"code":401`) {
 			t.Errorf("%s without the privilege: %s", r.Pattern, body)
 		}
 	}

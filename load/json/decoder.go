@@ -28,6 +28,8 @@ type Options struct {
 	ByLine bool
 	// StripOuterArray makes the elements of arrays rows.
 	StripOuterArray bool
+	// OrObjects makes an object outside any array a row in spite of StripOuterArray.
+	OrObjects bool
 	// Root is json_root, nil for the whole value.
 	Root Path
 	// Paths are jsonpaths, one for each source field; nil means that fields are
@@ -264,7 +266,7 @@ func (d *Decoder) document(r *load.Rows, v value) {
 	switch {
 	case isArray && !d.o.StripOuterArray:
 		d.reject(r, wantsStrip, raw)
-	case !isArray && d.o.StripOuterArray:
+	case !isArray && d.o.StripOuterArray && !d.o.OrObjects:
 		d.reject(r, wantsNoStrip, raw)
 	case !isArray:
 		d.batch.Flush(r)
@@ -307,7 +309,7 @@ func (d *Decoder) nextValue(r *load.Rows) (n int, err error) {
 				d.in.Advance(used)
 				continue
 			}
-			if w[0] == '{' && d.o.Root == nil && (d.array != outside || !d.o.StripOuterArray) {
+			if w[0] == '{' && d.o.Root == nil && (d.array != outside || !d.o.StripOuterArray || d.o.OrObjects) {
 				if end := d.fast(r, w); end >= 0 {
 					if d.array != outside {
 						d.array = afterElement

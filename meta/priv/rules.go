@@ -196,6 +196,7 @@ var rules = []Rule{
 	{"SHOW BACKGROUND JOBS", login, nil}, // on the objects that the user sees
 
 	{"FE PUT /api/{db}/{table}/_stream_load", table, []Privilege{Load}},
+	{"FE POST /api/{db}/{table}/_stream_load", table, []Privilege{Load}},
 	{"FE PUT /api/{db}/_stream_load_2pc", within, []Privilege{Load}},
 	{"FE PUT /api/{db}/{table}/_stream_load_2pc", within, []Privilege{Load}},
 	{"FE PUT /api/_http_stream", table, []Privilege{Load}},
@@ -237,6 +238,7 @@ var rules = []Rule{
 	{"FE /", open, nil},
 
 	{"BE PUT /api/{db}/{table}/_stream_load", table, []Privilege{Load}},
+	{"BE POST /api/{db}/{table}/_stream_load", table, []Privilege{Load}},
 	{"BE PUT /api/_http_stream", table, []Privilege{Load}},
 	{"BE PUT /api/{db}/_stream_load_2pc", within, []Privilege{Load}},
 	{"BE PUT /api/{db}/{table}/_stream_load_2pc", within, []Privilege{Load}},

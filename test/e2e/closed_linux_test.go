@@ -25,6 +25,7 @@ func loginsAt(host, user string) [][]string {
 		append(curl, "-k", "https://"+host+":8030/api/backends"),
 		append(curl, "-X", "PUT", "-d", "1", at+"/api/db/t/_stream_load"),
 		append(curl, "-d", "t v=1", at+"/write?db=db"),
+		append(curl, "-H", "Content-Type: application/json", "-d", "{}", at+"/api/db/t/_stream_load"),
 		append(curl, at+"/iceberg/v1/namespaces"),
 	}
 }
@@ -54,7 +55,7 @@ func TestEachStartIsClosed(t *testing.T) {
 			refusal := map[bool]string{true: passwordlessRefusal, false: "onnect"}[c.listens]
 			far.want(refusal, binary, "sql", "-H", nearAddress, "-e", "SELECT 1")
 			for _, user := range []string{"root", "admin"} {
-				for _, login := range loginsAt(nearAddress, user)[:map[string]int{"root": 6, "admin": 2}[user]] {
+				for _, login := range loginsAt(nearAddress, user)[:map[string]int{"root": 7, "admin": 2}[user]] {
 					far.want(refusal, login...)
 				}
 			}
@@ -119,6 +120,7 @@ func TestClusterIsEncrypted(t *testing.T) {
 		be.start()
 		near.must(sql("CREATE DATABASE db; CREATE TABLE db.t (s VARCHAR(20)); INSERT INTO db.t VALUES ('" + markedValue + "'); CREATE USER app IDENTIFIED BY 'pw'; GRANT ALL ON db.* TO app")...)
 		near.want("Success", load(markedValue, "-u", "root:", "-H", "redirect-policy: proxy", "http://localhost"+path)...)
+		near.must("curl", "-fsS", "-u", "root:", "-H", "Content-Type: application/json", "-d", `{"s": "`+markedValue+`"}`, "http://localhost"+path)
 		near.must("curl", "-fsS", "-u", "root:", "-d", "m,tag="+markedValue+" v=1", "http://localhost:8030/write?db=db")
 		near.want(markedValue, sql("SELECT * FROM db.t")...)
 	})
