@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 packages=(
   mariadb-client mariadb-server-core sysbench curl gcc libc6-dev libmariadb-dev
-  default-jdk-headless libmariadb-java jmeter jmeter-java
+  default-jdk-headless libmariadb-java libhikaricp-java jmeter jmeter-java
   python3-pymysql python3-mysqldb python3-sqlalchemy python3-pandas python3-requests
   nodejs node-mysql libdbd-mysql-perl
 )

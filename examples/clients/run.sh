@@ -68,4 +68,7 @@ MYSQL_PORT=$CLUSTER_MYSQL_PORT HTTP_PORT=$CLUSTER_HTTP_PORT examples/logs/run.sh
 MYSQL_PORT=$CLUSTER_MYSQL_PORT HTTP_PORT=$CLUSTER_HTTP_PORT examples/metrics/run.sh
 cluster_check
 stop
+
+echo "#### three FEs and three BEs, which fail in turn"
+$here/failover.sh
 echo "clients: all examples passed"

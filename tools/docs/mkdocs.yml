@@ -52,6 +52,7 @@ nav:
       - docs/change-feeds.md
       - docs/load.md
       - docs/connectors.md
+      - docs/services.md
       - docs/contract.md
       - docs/changes.md
   - Model:
