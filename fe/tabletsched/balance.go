@@ -50,6 +50,8 @@ type balancer struct {
 	// shifted has what the moves that are planned or under way change in the shares of partitions.
 	shifted map[partitionOn]int64
 	moved   map[int64]bool
+	// filled has the backends that a move would have taken beyond the watermark. The others go on without them.
+	filled map[int64]bool
 }
 
 type partitionOn struct{ partition, backend int64 }
@@ -79,7 +81,7 @@ type move struct {
 
 // balance reports false if it waits for sizes.
 func (p *planner) balance(tables []*meta.Table) (done bool) {
-	b := &balancer{planner: p, shifted: map[partitionOn]int64{}, moved: map[int64]bool{}}
+	b := &balancer{planner: p, shifted: map[partitionOn]int64{}, moved: map[int64]bool{}, filled: map[int64]bool{}}
 	b.gather(tables)
 	m, unsized := p.in.Memory, slices.ContainsFunc(b.pieces, func(x piece) bool { return x.sizes == nil })
 	if !m.unsized {
@@ -225,9 +227,11 @@ func (b *balancer) even(backends []*meta.Backend, pieces []piece, s scale, allow
 		if from == 0 {
 			continue
 		}
-		fromLoad, toLoad := s.load[from]-s.of(x, i), s.load[to.ID]+s.of(x, i)
-		b.plan(x, i, from, to.ID)
-		s.load[from], s.load[to.ID] = fromLoad, toLoad
+		if b.filled[to.ID] = !b.takes(to, x.part.Tablets[i]); !b.filled[to.ID] {
+			fromLoad, toLoad := s.load[from]-s.of(x, i), s.load[to.ID]+s.of(x, i)
+			b.plan(x, i, from, to.ID)
+			s.load[from], s.load[to.ID] = fromLoad, toLoad
+		}
 		to, overloaded = b.extremes(backends, s)
 		fruitless = 0
 	}
@@ -246,7 +250,7 @@ func (b *balancer) extremes(backends []*meta.Backend, s scale) (low *meta.Backen
 		if be.InService() {
 			overloaded, sum = append(overloaded, be.ID), sum+s.load[be.ID]
 		}
-		if b.takes(be, nil) && (low == nil || byLoad(be.ID, low.ID) < 0) {
+		if b.hasRoom(be, 0) && !b.filled[be.ID] && (low == nil || byLoad(be.ID, low.ID) < 0) {
 			low = be
 		}
 	}
@@ -287,7 +291,7 @@ func (b *balancer) movable(x *piece, tablet *meta.Tablet, from int64, to *meta.B
 	on := func(id int64) int {
 		return slices.IndexFunc(tablet.Replicas, func(r meta.Replica) bool { return r.BackendID == id })
 	}
-	if len(tablet.Replicas) != x.want || on(from) < 0 || on(to.ID) >= 0 || b.moved[tablet.ID] {
+	if len(tablet.Replicas) != x.want || on(from) < 0 || on(to.ID) >= 0 || b.moved[tablet.ID] || b.unhealthy[tablet.ID] {
 		return false
 	}
 	var set []placement.Node
@@ -306,6 +310,7 @@ func (b *balancer) plan(x *piece, i int, from, to int64) {
 	b.out.Adds = append(b.out.Adds, Add{tablet.ID, to})
 	b.moved[tablet.ID], b.leaving[tablet.ID] = true, from
 	b.moving++
+	b.incoming[to] += b.sizeOf(tablet)
 	for _, s := range []scale{b.bytes, b.number} {
 		s.load[from] -= s.of(x, i)
 		s.load[to] += s.of(x, i)

@@ -59,7 +59,7 @@ func (p *planner) home(tablet *meta.Tablet) (backends []int64) {
 
 // besideGuide is the least crowded backend of the tablet's guide that can take a replica of it, or 0.
 func (p *planner) besideGuide(tablet *meta.Tablet, replicas []replicaView) int64 {
-	home := slices.DeleteFunc(p.home(tablet), func(id int64) bool { return !p.takes(p.s.Backend(id), replicas) })
+	home := slices.DeleteFunc(p.home(tablet), func(id int64) bool { return !p.takes(p.s.Backend(id), tablet) })
 	if len(home) == 0 {
 		return 0
 	}

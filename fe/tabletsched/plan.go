@@ -134,6 +134,10 @@ type planner struct {
 	sited bool
 	// to and from count the clones of each backend; to includes those that are about to start.
 	to, from map[int64]int
+	// incoming are the bytes of the new replicas of each backend, planned or unfinished, which its heartbeats do not show yet.
+	incoming map[int64]int64
+	// unhealthy has the tablets that lack a complete replica.
+	unhealthy map[int64]bool
 	// alone has the tablets in which a replica is repairing itself.
 	alone map[int64]bool
 	// writers are Input.Writers and the tables of undecided transactions.
@@ -161,7 +165,7 @@ func Make(s *meta.State, in *Input) Plan { return makePlan(s, in).out }
 
 func makePlan(s *meta.State, in *Input) *planner {
 	p := &planner{s: s, in: in, count: map[int64]int{}, to: map[int64]int{}, from: map[int64]int{}, seen: map[int64]Hole{}, down: map[int64]int64{}, bare: map[int64]int64{}}
-	p.alone, p.writers = map[int64]bool{}, map[int64]bool{}
+	p.alone, p.writers, p.unhealthy, p.incoming = map[int64]bool{}, map[int64]bool{}, map[int64]bool{}, map[int64]int64{}
 	p.leaving, p.least = map[int64]int64{}, map[int]placement.Crowding{}
 	p.recall()
 	p.sited, in.OutageSeen = s.HasSites(), outages(s, in)
@@ -209,7 +213,7 @@ func makePlan(s *meta.State, in *Input) *planner {
 	if p.sited && !in.Limits.DisableRepair && !in.Limits.DisableBalance {
 		p.spread(inUse)
 	}
-	if p.out.Unhealthy == 0 && len(p.out.Adds) == 0 && len(p.out.Drops) == 0 && !in.Limits.DisableBalance && s.MovesAwaitLoads() {
+	if len(p.out.Adds) == 0 && len(p.out.Drops) == 0 && !in.Limits.DisableBalance && s.MovesAwaitLoads() {
 		p.awaitsSizes = !p.balance(tables)
 	}
 	p.empty()
@@ -226,6 +230,11 @@ func (p *planner) addTasks(tasks []*task, t *meta.Table, found *survey, moves bo
 	}
 	for _, tablet := range tablets {
 		tasks = append(tasks, p.newTask(t, found.part, tablet, moves))
+		for _, r := range tablet.Replicas {
+			if r.Cloning {
+				p.incoming[r.BackendID] += p.sizeOf(tablet)
+			}
+		}
 	}
 	p.visited += len(tablets)
 	return tasks
@@ -244,7 +253,7 @@ type replicaView struct {
 	meta.Replica
 	backend *meta.Backend
 	alive   bool
-	// gone: its backend is unknown, decommissioned, or was away for too long.
+	// gone: its backend is unknown, decommissioned, was away for too long, or has had no room for its missing versions for that long.
 	gone bool
 	// complete: it has every committed version.
 	complete bool
@@ -259,6 +268,9 @@ func (p *planner) view(part *meta.Partition, tablet *meta.Tablet) []replicaView 
 		x.alive = b != nil && b.Alive
 		x.gone = b == nil || b.Decommissioned || !b.Alive && p.in.NowMs-p.down[b.ID] >= p.in.Limits.RepairDelayMs
 		x.complete = !r.Cloning && p.s.GapFree(part.ID, tablet.ID, r.BackendID) >= v.Committed
+		if hole, seen := p.in.HoleSeen[r.ID]; seen && !x.complete && p.in.Beats[r.BackendID].Shortage > 0 {
+			x.gone = x.gone || p.in.NowMs-hole.SeenMs >= p.in.Limits.RepairDelayMs
+		}
 		out[i] = x
 	}
 	p.awaitZones(out)
@@ -279,6 +291,7 @@ func (p *planner) tablet(t *task) {
 	}
 	if t.unhealthy {
 		p.out.Unhealthy++
+		p.unhealthy[tablet.ID] = true
 	}
 	if from := p.in.Memory.leaving[tablet.ID]; from != 0 && len(replicas) > want {
 		p.leaving[tablet.ID] = from
@@ -320,7 +333,7 @@ func (p *planner) tablet(t *task) {
 // add plans one more replica on the backend that suits best; it reports false if
 // none does.
 func (p *planner) add(tablet *meta.Tablet, replicas []replicaView) bool {
-	b := cmp.Or(p.besideGuide(tablet, replicas), p.target(replicas))
+	b := cmp.Or(p.besideGuide(tablet, replicas), p.target(tablet, replicas))
 	p.addOn(tablet, b)
 	return b != 0
 }
@@ -332,24 +345,46 @@ func (p *planner) addOn(tablet *meta.Tablet, b int64) bool {
 	}
 	p.out.Adds = append(p.out.Adds, Add{tablet.ID, b})
 	p.count[b] += p.weight(tablet)
+	p.incoming[b] += p.sizeOf(tablet)
 	p.to[b]++
 	return true
 }
 
 // takes reports whether a backend can take one more replica of a tablet.
-func (p *planner) takes(b *meta.Backend, replicas []replicaView) bool {
-	return b != nil && b.InService() && !p.in.Suspects.Broken(b.ID) && !p.in.Beats[b.ID].Full(p.in.Limits.HighWatermark) &&
-		!slices.ContainsFunc(replicas, func(r replicaView) bool { return r.BackendID == b.ID })
+func (p *planner) takes(b *meta.Backend, tablet *meta.Tablet) bool {
+	return p.hasRoom(b, p.sizeOf(tablet)) && !slices.ContainsFunc(tablet.Replicas, func(r meta.Replica) bool { return r.BackendID == b.ID })
+}
+
+// hasRoom reports whether a backend is fit for new replicas, and stays below the watermark with some more bytes.
+func (p *planner) hasRoom(b *meta.Backend, bytes int64) bool {
+	if b == nil || !b.InService() || p.in.Suspects.Broken(b.ID) {
+		return false
+	}
+	beat := p.in.Beats[b.ID]
+	beat.AvailBytes -= p.incoming[b.ID] + bytes
+	return !beat.Full(p.in.Limits.HighWatermark)
+}
+
+// sizeOf is what a clone of a tablet takes, as far as its replicas have reported.
+func (p *planner) sizeOf(tablet *meta.Tablet) (bytes int64) {
+	if p.in.Report == nil {
+		return 0
+	}
+	for _, r := range tablet.Replicas {
+		report, _ := p.in.Report(r.BackendID, tablet.ID, r.ID)
+		bytes = max(bytes, report.GetBytes())
+	}
+	return bytes
 }
 
 // target is the backend that could have a replica of the tablet with the least crowding,
 // and among those the one with fewest replicas; 0 if none can.
-func (p *planner) target(replicas []replicaView) int64 {
+func (p *planner) target(tablet *meta.Tablet, replicas []replicaView) int64 {
 	var best *meta.Backend
 	var least placement.Crowding
 	set := staying(replicas)
 	for _, b := range p.s.Backends() {
-		if !p.takes(b, replicas) {
+		if !p.takes(b, tablet) {
 			continue
 		}
 		crowding := placement.NodeOf(b).Beside(set...)

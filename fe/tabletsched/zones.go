@@ -111,7 +111,7 @@ func (p *planner) widen(t *task, set []placement.Node, backends []*meta.Backend)
 	var from, to int64
 	var best placement.Crowding
 	for _, b := range backends {
-		if !p.takes(b, t.replicas) {
+		if !p.takes(b, t.tablet) {
 			continue
 		}
 		for i, n := range set {

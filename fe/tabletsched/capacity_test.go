@@ -1,0 +1,70 @@
+package tabletsched
+
+import (
+	"slices"
+	"testing"
+
+	"dorisgo/fe/reports"
+	"dorisgo/meta"
+)
+
+func TestAFullBackendIsRelieved(t *testing.T) {
+	c := newCluster(t, 3)
+	be := c.backends()
+	id := c.table("t", be).ID
+	c.commit(id, be[2])
+	fresh, in := c.join(""), input()
+	in.Beats = map[int64]reports.Beat{be[2]: {TotalBytes: 100, Shortage: 1}}
+	in.Rest = map[int64]bool{c.tableByID(id).Partitions[0].Tablets[0].Replicas[2].ID: true} // its clones fail
+	for range 20 {
+		in.NowMs += 1000
+		c.step(in)
+	}
+	if got := c.on(id, 0); !slices.Equal(got, []int64{be[0], be[1], fresh}) {
+		t.Errorf("the tablet is on %v", got)
+	}
+}
+
+func TestAnUnhealthyTabletStopsNoOtherMove(t *testing.T) {
+	c := newCluster(t, 3)
+	be := c.backends()
+	c.table("sound", slices.Repeat([][]int64{be}, 8)...)
+	sick := c.table("sick", be).ID
+	c.commit(sick, be[2])
+	fresh, in := c.join(""), input()
+	in.Rest = map[int64]bool{c.tableByID(sick).Partitions[0].Tablets[0].Replicas[2].ID: true}
+	for range 20 {
+		in.NowMs += 1000
+		c.step(in)
+	}
+	if n := c.count()[fresh]; n < 5 || !slices.Equal(c.on(sick, 0), be) {
+		t.Errorf("the new backend has %d replicas, and the unhealthy tablet is on %v", n, c.on(sick, 0))
+	}
+}
+
+// Of two new backends, the small one is filled up to the watermark, and the other still gets its share.
+func TestASmallDiskStopsAtTheWatermark(t *testing.T) {
+	const size = 10 << 20
+	for name, leaves := range map[string]bool{"balancing": false, "a decommission": true} {
+		s := newSized(newCluster(t, 3))
+		s.daily("t", "", 1, 0, 24, size)
+		small, large := s.join(""), s.join("")
+		if leaves {
+			s.do(&meta.DecommissionBackend{ID: s.backends()[0]})
+		}
+		for range 60 {
+			used := int64(0) // a heartbeat shows only finished clones
+			for _, tablet := range s.partitions()[0].Tablets {
+				if slices.ContainsFunc(tablet.Replicas, func(r meta.Replica) bool { return r.BackendID == small && !r.Cloning }) {
+					used += size
+				}
+			}
+			s.in.Beats = map[int64]reports.Beat{small: {AvailBytes: 4*size - used, TotalBytes: 4 * size}}
+			s.in.NowMs += 1000
+			s.step(s.in)
+		}
+		if n := s.count(); n[small] != 3 || n[large] < 15 {
+			t.Errorf("%s: the small backend has %d replicas, and the large one %d", name, n[small], n[large])
+		}
+	}
+}
