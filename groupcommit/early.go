@@ -75,6 +75,7 @@ func (m *Manager) Want(tableID, txnID int64) {
 	t := found.(*table)
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.hurry(txnID)
 	for _, q := range t.open {
 		if q.async && q.txn.ID <= txnID {
 			q.want()

@@ -38,6 +38,7 @@ func (m *Manager) Flush(ctx context.Context, tableID, txnID int64) (empty []stri
 func (t *table) flush(txnID int64) (empty []string, loaded []*group) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.hurry(txnID)
 	for k, o := range t.opening { // the log may have its begin already
 		if k.async {
 			empty = append(empty, o.label)

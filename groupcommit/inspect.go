@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"time"
 
 	"dorisgo/groupcommit/wal"
@@ -39,7 +40,7 @@ func (p *parked) inspect() (unsound wal.Reason, detail, err error) {
 	})
 	torn, isTorn := errors.AsType[*wal.TornError](err)
 	switch {
-	case errors.Is(err, wal.ErrNoHeader), isTorn && torn.Cut && rows == 0:
+	case errors.Is(err, wal.ErrNoHeader), errors.Is(err, fs.ErrNotExist), isTorn && torn.Cut && rows == 0:
 		return wal.Empty, err, nil
 	case errors.Is(err, wal.ErrDamaged):
 		unsound, detail = wal.Damaged, err

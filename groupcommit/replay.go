@@ -52,6 +52,7 @@ type parked struct {
 	// table.mu guards the state, and when it is tried again.
 	state    replayState
 	due      time.Time
+	tried    time.Time // when the last attempt failed
 	attempts int
 	// retried says that Retry was called since the present attempt was chosen.
 	retried bool
@@ -60,6 +61,13 @@ type parked struct {
 // lateReplicaPause precedes an extra, early replay of a group whose commit lacked a majority. That happens
 // on a healthy cluster too, for a moment, if two busy replicas are late one after the other.
 const lateReplicaPause = time.Second
+
+// A replay that fails for lack of a majority pauses for at most fewReplicasPause, since nothing tells it when a clone
+// ends. While a reader waits, any replay is tried every wantedPause.
+const (
+	fewReplicasPause = 10 * time.Second
+	wantedPause      = time.Second
+)
 
 // park hands an async group to the table's replay. Its memory is free if its
 // WAL is sound; otherwise the rows are kept.
@@ -71,7 +79,7 @@ func (b *batch) park(cause error) {
 	}
 	p := &parked{
 		group: b.group, held: b.held, tokens: b.tokens, path: b.log.Path(), size: b.log.Bytes(), header: *b.log.Header(),
-		rows: b.rows, since: b.sealedAt, read: true, state: unclaimed, due: time.Now(),
+		rows: b.rows, since: b.sealedAt, read: true, state: unclaimed, due: time.Now(), tried: time.Now(),
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -131,6 +139,16 @@ func (t *table) retry() {
 		p.attempts, p.due, p.retried = 0, time.Now(), true
 	}
 	t.wakeReplay()
+}
+
+// hurry shortens the pauses of the groups up to a transaction id, for which a reader waits. t.mu is held.
+func (t *table) hurry(txnID int64) {
+	for _, p := range t.parked {
+		if soon := p.tried.Add(wantedPause); p.txnID.Load() <= txnID && p.state == unclaimed && soon.Before(p.due) {
+			p.due = soon
+			t.wakeReplay()
+		}
+	}
 }
 
 // retryDelay is the pause after a failed attempt: exponential, then the maximum.
@@ -221,7 +239,11 @@ func (t *table) attempted(p *parked, err error) {
 	}
 	m.counters.ReplayFailures.Add(1)
 	p.attempts++
-	p.due = time.Now().Add(m.retryDelay(p.attempts))
+	pause := m.retryDelay(p.attempts)
+	if doriserr.Is(err, doriserr.FewReplicas) {
+		pause = min(pause, fewReplicasPause)
+	}
+	p.tried, p.due = time.Now(), time.Now().Add(pause)
 	if p.state == recycled && !p.retried {
 		p.due = time.Now().Add(m.opts.ReplayRetryMax)
 	}
@@ -327,15 +349,18 @@ func (p *parked) load() (rows *block.Block, k tokens, err error) {
 		}
 		return err
 	})
-	if err != nil && !errors.Is(err, wal.ErrTorn) {
-		return nil, k, err
+	if errors.Is(err, wal.ErrTorn) {
+		err = nil
 	}
-	if found < p.rows {
-		// The commit will lack some loads, so it must not answer their repeats. The next inspection reports them.
+	if err == nil && found < p.rows {
+		// The commit will lack some loads, so it must not answer their repeats.
 		p.resolve(Outcome{}, unknownAsync())
+		err = fmt.Errorf("the WAL has lost %d rows since it was read", p.rows-found)
+	}
+	if err != nil { // the next attempt inspects the file, and reports what has become of it
 		p.read = false
 		p.on(spent)
-		return nil, k, fmt.Errorf("the WAL has lost %d rows since it was read", p.rows-found)
+		return nil, k, err
 	}
 	return rows, k, nil
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -165,7 +166,9 @@ func (m *Manager) Quarantine(path string, reason Reason) (string, error) {
 	name := fmt.Sprintf("%s.%d.%s", flatName(fs, path), time.Now().Unix(), reason)
 	to := fs.PathJoin(tmp, name)
 	err := fsutil.Rename(fs, path, to)
-	if _, notMoved := fs.Stat(to); err != nil && notMoved != nil {
+	if _, missing := fs.Stat(path); errors.Is(err, os.ErrNotExist) && errors.Is(missing, os.ErrNotExist) {
+		to, err = path, nil // somebody has removed it
+	} else if _, notMoved := fs.Stat(to); err != nil && notMoved != nil {
 		return "", fmt.Errorf("cannot quarantine a wal file: %w", err)
 	}
 	m.forget(path)
