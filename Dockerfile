@@ -28,6 +28,8 @@ VOLUME /data
 FROM ${GO_IMAGE} AS build
 # The Makefile says why arm64 needs lld.
 RUN [ "$(go env GOHOSTARCH)" != arm64 ] || { apt-get update && apt-get install -y --no-install-recommends lld; }
+# An image that was pulled earlier may have an older Go than go.mod asks for.
+ENV GOTOOLCHAIN=auto
 WORKDIR /src
 COPY . .
 RUN make image-files

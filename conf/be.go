@@ -8,7 +8,7 @@ type BE struct {
 	_ struct{} `section:"Addresses"`
 
 	ListenHost      Text `key:"listen_host" default:"0.0.0.0" doc:"address on which the node listens. Without any of cluster_token, advertise_host and priority_networks, the ports between nodes listen on 127.0.0.1 only"`
-	AdvertiseHost   Text `key:"advertise_host" default:"" doc:"name or address by which other nodes reach this node. If empty, an address is chosen by priority_networks"`
+	AdvertiseHost   Text `key:"advertise_host" default:"" doc:"name or address by which other nodes reach this node. If empty, an address is chosen by priority_networks, or else by the route to the other nodes"`
 	Priority        Text `key:"priority_networks" default:"" doc:"networks in CIDR form, separated by semicolons, from which the node's own address is chosen"`
 	WebPort         Int  `key:"webserver_port" default:"8040" range:"0..65535" doc:"HTTP port, for Stream Load, administration and metrics"`
 	FlightPort      Int  `key:"arrow_flight_sql_port" default:"-1" range:"-1..65535" doc:"port on which clients of Arrow Flight SQL read query results straight from this backend. -1 turns it off, and the frontends then relay those results"`

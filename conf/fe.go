@@ -8,7 +8,7 @@ type FE struct {
 	_ struct{} `section:"Addresses"`
 
 	ListenHost    Text `key:"listen_host" default:"0.0.0.0" doc:"address on which the node listens. Without any of cluster_token, advertise_host and priority_networks, the ports between nodes listen on 127.0.0.1 only"`
-	AdvertiseHost Text `key:"advertise_host" default:"" doc:"name or address by which other nodes and clients reach this node. If empty, an address is chosen by priority_networks"`
+	AdvertiseHost Text `key:"advertise_host" default:"" doc:"name or address by which other nodes and clients reach this node. If empty, an address is chosen by priority_networks, or else by the route to the other nodes"`
 	Priority      Text `key:"priority_networks" default:"" doc:"networks in CIDR form, separated by semicolons, from which the node's own address is chosen"`
 	QueryPort     Int  `key:"query_port" default:"9030" range:"0..65535" doc:"port of the MySQL protocol"`
 	HTTPPort      Int  `key:"http_port" default:"8030" range:"0..65535" doc:"HTTP port, for Stream Load redirects, administration and metrics"`

@@ -180,7 +180,7 @@ func loadConf[C interface {
 }](c C, src conf.Source) (_ C, warnings []string, err error) {
 	warnings, err = c.Load(src)
 	if err = errors.Join(err, c.Validate()); err != nil {
-		err = usageError{err}
+		err = configError(err)
 	}
 	return c, warnings, err
 }

@@ -69,6 +69,14 @@ func unfitIfDisk(err error) error {
 	return err
 }
 
+// configError is a usageError, unless a later start may succeed: supervisors give a node up after exit code 2.
+func configError(err error) error {
+	if fsutil.DiskFailed(err) || fsutil.NoSpace(err) || errors.Is(err, errNoAddress) {
+		return unfitIfDisk(err)
+	}
+	return usageError{err}
+}
+
 // startError is the error of a node that did not become ready. A node that is stopped
 // meanwhile has none.
 func startError(ctx context.Context, log *slog.Logger, err error) error {

@@ -2,10 +2,13 @@ package main
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -39,17 +42,21 @@ type peerConf struct {
 	token, tokenFile            string
 	cert, key, ca               *conf.Text
 	listen, advertise, networks *conf.Text
+	// others lists nodes as host:port.
+	others []string
 	// hasData says that the node has run before.
 	hasData bool
 }
 
 func peersOfFE(c *conf.FE) peerConf {
-	return peerConf{c.ClusterToken.Get(), c.FileOf("cluster_token"), &c.PeerCert, &c.PeerKey, &c.PeerCA, &c.ListenHost, &c.AdvertiseHost, &c.Priority, raftfsm.Exists(c.MetaDir.Get())}
+	return peerConf{c.ClusterToken.Get(), c.FileOf("cluster_token"), &c.PeerCert, &c.PeerKey, &c.PeerCA, &c.ListenHost, &c.AdvertiseHost, &c.Priority,
+		append(c.Frontends.List(","), c.GossipSeeds.List(",")...), raftfsm.Exists(c.MetaDir.Get())}
 }
 
 func peersOfBE(c *conf.BE) peerConf {
 	cluster, _ := be.ClusterOf(c.Roots.List(";"))
-	return peerConf{c.ClusterToken.Get(), c.FileOf("cluster_token"), &c.PeerCert, &c.PeerKey, &c.PeerCA, &c.ListenHost, &c.AdvertiseHost, &c.Priority, cluster != ""}
+	return peerConf{c.ClusterToken.Get(), c.FileOf("cluster_token"), &c.PeerCert, &c.PeerKey, &c.PeerCA, &c.ListenHost, &c.AdvertiseHost, &c.Priority,
+		append(c.Frontends.List(","), c.GossipSeeds.List(",")...), cluster != ""}
 }
 
 // open reads the files. Without a token in the configuration, it takes that of userTokenFile, or none while that file is missing.
@@ -84,16 +91,40 @@ func (c peerConf) hosts(tokens *trust.Tokens, log *slog.Logger) (listen, adverti
 			return "", "", err
 		}
 	}
-	advertised, err = advertiseHost(c.advertise.Get(), c.networks.Get())
+	advertised, err = advertiseHost(c.advertise.Get(), c.networks.Get(), c.others)
 	return listen, advertised, err
 }
 
-// advertiseHost is the name by which others reach this node: the configured
-// one, else the first address in priority_networks, else the first address that
-// is not loopback, else 127.0.0.1.
-func advertiseHost(name, networks string) (string, error) {
+// errNoAddress may pass, as when DHCP answers late.
+var errNoAddress = errors.New("this machine has no address")
+
+// routeTo is the address from which this machine reaches one of some nodes on other machines, or "" if it knows of none.
+func routeTo(nodes []string) (own string, err error) {
+	for _, node := range nodes {
+		conn, errDial := (&net.Dialer{Timeout: 5 * time.Second}).DialContext(context.Background(), "udp", node) // sends nothing
+		if errDial == nil {
+			from := conn.LocalAddr().(*net.UDPAddr).IP
+			_ = conn.Close()
+			if from.IsGlobalUnicast() {
+				return from.String(), nil
+			}
+		} else if lookup, ok := errors.AsType[*net.DNSError](errDial); !ok || !lookup.IsNotFound {
+			err = fmt.Errorf("%w that reaches %s (%w): start again once the network is up, or set advertise_host", errNoAddress, node, errDial)
+		}
+	}
+	return "", err
+}
+
+// advertiseHost is the name by which others reach this node: the configured one, else the first address in
+// priority_networks, else the one that leads to other nodes, else the first that is not loopback, else 127.0.0.1.
+func advertiseHost(name, networks string, others []string) (string, error) {
 	if name != "" {
 		return name, nil
+	}
+	if networks == "" {
+		if own, err := routeTo(others); own != "" || err != nil {
+			return own, err
+		}
 	}
 	var wanted []*net.IPNet
 	for _, n := range strings.Split(networks, ";") {
@@ -126,7 +157,7 @@ func advertiseHost(name, networks string) (string, error) {
 		}
 	}
 	if len(wanted) > 0 {
-		return "", fmt.Errorf("priority_networks %s: this machine has no address in them", networks)
+		return "", fmt.Errorf("priority_networks %s: %w in them", networks, errNoAddress)
 	}
 	return cmp.Or(first, "127.0.0.1"), nil
 }

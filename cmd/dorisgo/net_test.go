@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"log/slog"
 	"net"
+	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -130,4 +132,16 @@ func TestHTTPClientsLeaveFiles(t *testing.T) {
 	}
 	l.Close()
 	<-accepted
+}
+
+func TestOnlyALastingMistakeExitsWith2(t *testing.T) {
+	_, late := advertiseHost("", "203.0.113.0/24", nil)
+	_, typo := advertiseHost("", "203.0.113/33", nil)
+	for err, want := range map[error]int{
+		late: 1, typo: 2, &os.PathError{Err: syscall.ENOSPC}: 1, &os.PathError{Err: syscall.EROFS}: 3, &os.PathError{Err: syscall.ENOENT}: 2,
+	} {
+		if got := exitCode(configError(err)); got != want {
+			t.Errorf("%v: exit code %d, want %d", err, got, want)
+		}
+	}
 }

@@ -53,7 +53,7 @@ func openPort(ports *tcp.Listeners, what, host string, port *conf.Int) net.Liste
 func openLog(role string, k logKeys, warnings []string) (log *slog.Logger, closeLog func(), err error) {
 	plain, closer, err := newLogger(k)
 	if err != nil {
-		return nil, nil, usageError{err}
+		return nil, nil, configError(err)
 	}
 	if log = plain.With("node", role); role == "" {
 		log = slog.New(standaloneLog{plain.Handler()})
@@ -87,7 +87,7 @@ func openPeers(c peerConf, log *slog.Logger) (_ *peers, err error) {
 		p.listen, p.host, err = c.hosts(p.keys.Tokens, log)
 	}
 	if err != nil {
-		return nil, usageError{err}
+		return nil, configError(err)
 	}
 	p.ctx, p.stop = context.WithCancel(context.Background())
 	p.pool = peer.NewPool(peer.NewSelfWith(p.keys), nil)

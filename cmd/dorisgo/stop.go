@@ -40,6 +40,8 @@ func (w *stopWatch) cancel() {
 func abortOnPanic() {
 	if os.Getenv("GOTRACEBACK") != "crash" {
 		_ = syscall.Setrlimit(syscall.RLIMIT_CORE, &syscall.Rlimit{}) // lowering a limit cannot fail
+		// Linux ignores that limit if it pipes cores to a program. Other systems lack this file.
+		_ = os.WriteFile("/proc/self/coredump_filter", []byte("0"), 0o600)
 	}
 	debug.SetTraceback("crash")
 }

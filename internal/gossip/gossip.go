@@ -122,7 +122,8 @@ func Start(cfg Config) (*Gossip, error) {
 func advertisedIP(host string, bound net.IP) string {
 	ips, err := net.LookupIP(host) //nolint:noctx // at start, bounded by the resolver
 	switch {
-	case err != nil && bound.IsUnspecified():
+	// Debian's /etc/hosts gives the machine's own name the address 127.0.1.1.
+	case bound.IsUnspecified() && (err != nil || net.ParseIP(host) == nil && ips[0].IsLoopback()):
 		addrs, _ := net.InterfaceAddrs() // without any, loopback serves
 		return ownIP(addrs).String()
 	case len(ips) == 0 || slices.ContainsFunc(ips, bound.Equal):
