@@ -34,7 +34,7 @@ var (
 	statusReasons = map[int]string{
 		http.StatusUnauthorized: ReasonLogin, http.StatusForbidden: ReasonPrivilege, http.StatusRequestEntityTooLarge: ReasonTooLarge,
 		http.StatusBadRequest: ReasonBadRequest, http.StatusUnsupportedMediaType: ReasonBadRequest, http.StatusServiceUnavailable: ReasonUnavailable,
-		http.StatusUnprocessableEntity: ReasonBadRequest,
+		http.StatusConflict: ReasonBadRequest,
 	}
 )
 

@@ -216,7 +216,7 @@ func statusOf(err error) int {
 	case doriserr.BadProperty, doriserr.DataQuality:
 		return http.StatusBadRequest
 	case doriserr.TokenUsed:
-		return http.StatusUnprocessableEntity
+		return http.StatusConflict
 	}
 	return http.StatusServiceUnavailable
 }

@@ -166,7 +166,7 @@ func TestARefusedBodyIsReadUntilTheDeadline(t *testing.T) {
 func TestOnlyTheRequestsFaultStopsClients(t *testing.T) {
 	final := map[doriserr.Kind]int{
 		doriserr.AccessDenied: 401, doriserr.NoPrivilege: 403, doriserr.NoDatabasePrivilege: 403,
-		doriserr.PacketTooLarge: 413, doriserr.BadProperty: 400, doriserr.DataQuality: 400, doriserr.TokenUsed: 422,
+		doriserr.PacketTooLarge: 413, doriserr.BadProperty: 400, doriserr.DataQuality: 400, doriserr.TokenUsed: 409,
 	}
 	s := newServer()
 	for kind := doriserr.Internal; kind.String() != ""; kind++ {

@@ -110,7 +110,7 @@ func directTokens(s *session, a, b sender) {
 	a.want(path, "m v=1i\nn v=1i", 204, "", "group_commit_token", "first")
 	b.want(path, "m v=1i\nn v=1i", 204, "", "Idempotency-Key", "first")
 	b.want(path, "m v=1i", 204, "", "group_commit_token", "first", "group_commit_token_number", "2")
-	b.want(path, "m v=2i", 422, "with other rows", "Idempotency-Key", "first")
+	b.want(path, "m v=2i", 409, "with other rows", "Idempotency-Key", "first")
 	b.want(path, "m v=2i", 400, "1 to 128 bytes", "Idempotency-Key", "")
 	s.want("SELECT (SELECT sum(v) FROM named.m), (SELECT sum(v) FROM named.n)", "2,1")
 }
