@@ -154,7 +154,7 @@ Frontends and backends answer these health probes without a login, even while th
 
 // withoutExample matches the routes that are meant for dorisgo's commands and Doris' connectors,
 // those that always refuse, and those whose example only repeats their description or a guide.
-var withoutExample = regexp.MustCompile(`/(_load_labels?|_query_plan|bootstrap|show_proc|_load|_stream_load_2pc|_count|health|backends|get_wal_size|check_decommission|(_set|show|update)_config)$`)
+var withoutExample = regexp.MustCompile(`/(_load_label|_query_plan|bootstrap|show_proc|_load|_stream_load_2pc|_count|health|backends|get_wal_size|check_decommission|(_set|show|update)_config)$`)
 
 // showsExample reports whether a reader needs the route's example. The guide to Stream Load has
 // examples of the requests that are redirected.

@@ -16,7 +16,6 @@ import (
 	"dorisgo/internal/tcp"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
-	"dorisgo/meta/txn"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/value"
@@ -210,27 +209,27 @@ func (f frontend) LoadState(ctx context.Context, db, label string) (string, erro
 }
 
 // LoadLabel implements fehttp.Frontend.
-func (f frontend) LoadLabel(ctx context.Context, db, table, label string) (advice reload.Advice, err error) {
-	err = f.withLoads(ctx, db, table, label, func(t *meta.Table, txns []*txn.Txn) (err error) {
-		advice, err = reload.Advise(t, label, txns)
-		return err
-	})
-	return advice, err
+func (f frontend) LoadLabel(ctx context.Context, db, table, label string) (reload.Advice, error) {
+	loads, err := f.loads(ctx, db, table, label)
+	if err != nil {
+		return reload.Advice{}, err
+	}
+	return reload.Advise(loads.Table, label, loads.Txns)
 }
 
-// LoadLabels implements fehttp.Frontend.
-func (f frontend) LoadLabels(ctx context.Context, db, table, prefix string) (list []reload.Finished, err error) {
-	err = f.withLoads(ctx, db, table, prefix, func(t *meta.Table, txns []*txn.Txn) error {
-		list = reload.List(t, txns)
-		return nil
-	})
-	return list, err
+// LoadedChunks implements fehttp.Frontend.
+func (f frontend) LoadedChunks(ctx context.Context, db, table, prefix string) (*reload.History, error) {
+	loads, err := f.loads(ctx, db, table, prefix)
+	if err != nil {
+		return nil, err
+	}
+	return reload.Recall(loads), nil
 }
 
-// withLoads calls use with a table and the transactions of its database whose labels begin with label.
-func (f frontend) withLoads(ctx context.Context, db, table, label string, use func(*meta.Table, []*txn.Txn) error) (err error) {
+// loads finds those whose labels begin with label.
+func (f frontend) loads(ctx context.Context, db, table, label string) (loads meta.Loads, err error) {
 	if err := f.n.Raft.CatchUp(ctx, true); err != nil {
-		return doriserr.Wrap(doriserr.NotCurrent, err, "cannot look up label %s", label)
+		return loads, doriserr.Wrap(doriserr.NotCurrent, err, "cannot look up label %s", label)
 	}
 	f.n.Raft.View(func(st *meta.State) {
 		d := st.DatabaseByName(db)
@@ -243,9 +242,9 @@ func (f frontend) withLoads(ctx context.Context, db, table, label string, use fu
 			err = doriserr.New(doriserr.UnknownTable, "unknown table, table=%s", table)
 			return
 		}
-		err = use(t, st.TxnsByPrefix(d.ID, label))
+		loads, err = st.LoadsByPrefix(t, label), st.CheckChunk(t, label)
 	})
-	return err
+	return loads, err
 }
 
 // backends are those that operators name, all if they name none.

@@ -220,6 +220,7 @@ func (s *State) erase(r *RecycledTable, wallMs int64) {
 		s.erasePartition(p.ID, wallMs)
 	}
 	delete(s.overwritten, r.Table.ID)
+	delete(s.chunks, r.Table.ID)
 	next := *r
 	next.Erased = true
 	s.recycled[r.Table.ID] = &next

@@ -318,7 +318,7 @@ func (s *State) commit(c *txn.Commit) (Result, error) {
 		if table.Keys != UniqueKeys && table.SchemaVersion != t.SchemaVersion && hasPredicate(c.Partitions) {
 			return Result{ID: t.ID, Txn: t}, doriserr.New(doriserr.SchemaChanged, "%s", schemaChanged)
 		}
-		if err := cmp.Or(s.checkReplaced(table, t, c.Partitions), s.checkLabelsKept(table, t), s.checkOverwrittenOnce(table, t.ID, c.Partitions)); err != nil {
+		if err := cmp.Or(s.checkReplaced(table, t, c.Partitions), s.checkLabelsKept(table, t), s.checkOverwrittenOnce(table, t.ID, c.Partitions), s.CheckChunk(table, t.Label)); err != nil {
 			return Result{ID: t.ID, Txn: t}, err
 		}
 		c.Ordered, c.Sequenced = table.Ordered(), table.Sequence() != ""
@@ -331,6 +331,7 @@ func (s *State) commit(c *txn.Commit) (Result, error) {
 		if err == nil {
 			s.forgetDerivedAfter(table, t, c)
 			s.forgetSeries(table, t, c.Partitions)
+			s.noteChunk(t)
 		}
 		return txnResult(t), err
 	}

@@ -67,6 +67,6 @@ func (s *State) copyCatalog() *State {
 	c.routineLoads, c.policies = maps.Clone(s.routineLoads), maps.Clone(s.policies)
 	c.answers = answers{}
 	c.requests, c.erasures = nil, nil
-	c.tablets = nil
+	c.tablets, c.chunks = nil, nil
 	return c
 }

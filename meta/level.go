@@ -101,6 +101,7 @@ import (
 //   - an overwrite may read its table, and commits wait while one is committed but not visible;
 //   - an overwrite has no rows for a period that the history of a view has;
 //   - a SUM column is widened without a rewrite, and one of FLOAT may become DOUBLE;
+//   - a table remembers the chunks of files that it got;
 //   - a transaction may have DELETEs by predicate, in the same version as its rows;
 //   - a commit may have derived tokens, and a label outlives its transaction;
 //   - all nodes have a cluster token and encrypt, and backends check where a login comes from.

@@ -145,6 +145,8 @@ func (s *State) restoreRecord(rec *metapb.SnapshotRecord, img *txn.Image, first 
 		img.Partitions = append(img.Partitions, versionsFromPB(v.Partition))
 	case *metapb.SnapshotRecord_Tokens:
 		img.Held = append(img.Held, heldFromPB(v.Tokens))
+	case *metapb.SnapshotRecord_Chunk:
+		s.addChunk(txnFromPB(v.Chunk))
 	case *metapb.SnapshotRecord_ForgottenBefore:
 		img.ForgottenBefore = v.ForgottenBefore
 	default:

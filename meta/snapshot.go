@@ -49,6 +49,7 @@ type Snapshot struct {
 	resources    []*Resource
 	folders      []*Resource // of dropped resources
 	policies     []*StoragePolicy
+	chunks       []*txn.Txn
 }
 
 type frontendRequests struct {
@@ -62,6 +63,10 @@ func (s *State) Snapshot() *Snapshot {
 	var asked []frontendRequests
 	for id, r := range s.requests {
 		asked = append(asked, frontendRequests{id, requests{r.done, maps.Clone(r.answers)}})
+	}
+	var chunks []*txn.Txn
+	for _, table := range slices.Sorted(maps.Keys(s.chunks)) {
+		chunks = append(chunks, s.chunks[table].records...)
 	}
 	return &Snapshot{
 		head: &metapb.SnapshotHead{
@@ -82,7 +87,7 @@ func (s *State) Snapshot() *Snapshot {
 		roles: slices.Collect(maps.Values(s.roles)), views: slices.Collect(maps.Values(s.views)),
 		vars: s.vars, config: s.config, answers: s.answers.list(), requests: asked, txns: img,
 		repositories: s.Repositories(), backupJobs: s.BackupJobs(), routineLoads: s.RoutineLoads(), locks: s.locks,
-		resources: s.Resources(), folders: s.rememberedFolders(), policies: s.StoragePolicies(),
+		resources: s.Resources(), folders: s.rememberedFolders(), policies: s.StoragePolicies(), chunks: chunks,
 	}
 }
 
@@ -186,6 +191,9 @@ func (s *Snapshot) writeTxns(w *recordWriter) {
 	}
 	for _, h := range s.txns.Held {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Tokens{Tokens: heldToPB(h)}})
+	}
+	for _, x := range s.chunks {
+		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Chunk{Chunk: txnToPB(x)}})
 	}
 	if ms := s.txns.ForgottenBefore; ms != 0 {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_ForgottenBefore{ForgottenBefore: ms}})

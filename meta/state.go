@@ -59,6 +59,8 @@ type State struct {
 	droppedResources map[string]*Resource
 	// erasures has, by resource, the partitions that the running command has erased.
 	erasures map[string][]int64
+	// chunks are by table. They are nil in a copy.
+	chunks map[int64]tableChunks
 }
 
 type tableName struct {
@@ -92,7 +94,7 @@ func New() *State {
 		frontends: map[string]*Frontend{}, users: map[string]*User{}, roles: systemRoles(), vars: map[string]string{}, config: map[string]string{},
 		views: map[tableName]*Table{}, found: map[int64][]uint64{}, answers: newAnswers(), requests: map[string]*requests{}, book: txn.NewBook(),
 		routineLoads: map[int64]*RoutineLoad{}, resources: map[string]*Resource{}, policies: map[string]*StoragePolicy{},
-		droppedResources: map[string]*Resource{}, erasures: map[string][]int64{}, tablets: map[int64]int64{},
+		droppedResources: map[string]*Resource{}, erasures: map[string][]int64{}, tablets: map[int64]int64{}, chunks: map[int64]tableChunks{},
 	}
 	s.readLimits()
 	return s

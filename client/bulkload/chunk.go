@@ -30,15 +30,11 @@ type chunk struct {
 	// under: another, if the rows of an earlier load are gone.
 	name, label string
 	headers     map[string]string
-	// table and sum are what the bytes are hashed with and to.
-	table string
-	sum   []byte
-	// spool holds the bytes of a source that cannot be read twice; it belongs to
-	// the chunk, which begins at spooledAt.
-	spool     *os.File
-	spooledAt int64
-	// compared says that skipLoaded is done with it.
-	compared bool
+	sum         []byte
+	// spool holds the bytes of a source that cannot be read twice; it belongs to the chunk.
+	spool *os.File
+	// kept says that the table has all its rows from an earlier run.
+	kept bool
 	// bad is why the chunk must not be sent.
 	bad error
 }
@@ -57,7 +53,7 @@ func (c *chunk) close() {
 
 // open starts to read the chunk's bytes for a request.
 func (c *chunk) open(sent func(int)) (io.ReadCloser, error) {
-	v := &verified{hash: newHash(c.table), sum: c.sum, left: c.size, name: c.source.Name, sent: sent}
+	v := &verified{hash: newHash(c.form.reading.Constants), sum: c.sum, left: c.size, name: c.source.Name, sent: sent}
 	var err error
 	if v.r, v.closer, err = c.section(); err != nil {
 		return nil, err
@@ -67,20 +63,10 @@ func (c *chunk) open(sent func(int)) (io.ReadCloser, error) {
 
 func (c *chunk) section() (io.Reader, io.Closer, error) {
 	if c.spool != nil {
-		return io.NewSectionReader(c.spool, c.spooledAt, c.size), io.NopCloser(nil), nil
+		return io.NewSectionReader(c.spool, 0, c.size), io.NopCloser(nil), nil
 	}
 	f, err := os.Open(c.source.Name)
 	return io.NewSectionReader(f, c.offset, c.size), f, err
-}
-
-// read shows the chunk's bytes as they are now.
-func (c *chunk) read(use func(io.Reader) error) error {
-	r, closer, err := c.section()
-	if err != nil {
-		return err
-	}
-	defer closer.Close()
-	return use(r)
 }
 
 // body is what a request sends: the bytes, converted and in an LZ4 frame if need be.

@@ -13,32 +13,32 @@ import (
 // cutter reads sources from front to end and cuts them into chunks. One
 // goroutine uses it.
 type cutter struct {
-	form  *form
-	table string
+	form *form
 	// size is where a chunk ends at the next row end, in bytes.
 	size int64
 	// utf8 asks for a check of every chunk.
-	utf8   bool
-	labels labels
-	// dir is for spooled chunks.
-	dir string
+	utf8 bool
+	// labelStart begins each label.
+	labelStart string
 	// emit takes a chunk over; an error ends the cutting.
 	emit func(context.Context, *chunk) error
 	// warn gets what an audit has found.
 	warn func(*Source, []string)
 
-	// line counts the lines of the source before the next chunk.
-	line       int64
-	buf        []byte
-	start, end int
-	eof        bool
+	plan *plan
+	// offset and line count the bytes and the lines of the source before the next chunk. before has the last of them, for Reading.After.
+	offset, line int64
+	before       []byte
+	buf          []byte
+	start, end   int
+	eof          bool
 }
 
 // window is how much of a source is looked at in one go, in bytes.
 const window = 512 << 10
 
 // cut emits the chunks of one source. An error is the source's, or emit's.
-func (c *cutter) cut(ctx context.Context, s *Source) error {
+func (c *cutter) cut(ctx context.Context, s *Source, p *plan) error {
 	if c.buf == nil {
 		c.buf = make([]byte, window)
 	}
@@ -55,26 +55,50 @@ func (c *cutter) cut(ctx context.Context, s *Source) error {
 		r, end = audited(r, audit)
 		defer func() { c.warn(s, end()) }()
 	}
-	c.start, c.end, c.eof, c.line = 0, 0, false, 0
-	var split splitter
-	if !c.form.whole {
-		split = c.form.splitter()
+	c.plan, c.offset, c.line, c.before = p, 0, 0, nil
+	for i := range p.loaded {
+		known := &p.loaded[i]
+		if err := c.section(ctx, r, s, known.at, nil, again); err != nil {
+			return err
+		}
+		if err := c.section(ctx, r, s, known.at+known.Size, known, again); err != nil {
+			return err
+		}
+		if c.offset != known.at+known.Size {
+			return fmt.Errorf("%s %w", s.Name, errChanged)
+		}
 	}
-	for offset := int64(0); ; {
-		n, err := c.one(ctx, r, s, split, offset, again)
+	return c.section(ctx, r, s, p.end, nil, again)
+}
+
+// section emits the chunks up to an offset. An earlier run's chunk is not cut anew.
+func (c *cutter) section(ctx context.Context, r io.Reader, s *Source, end int64, known *span, again bool) error {
+	c.start, c.end, c.eof = 0, 0, false
+	r = io.LimitReader(r, end-c.offset)
+	var split splitter
+	if !c.form.whole && known == nil {
+		split = c.form.splitter(c.offset == 0)
+	}
+	for c.offset < end {
+		n, err := c.one(ctx, r, s, split, known, again)
 		if err != nil || n == 0 {
 			return err
 		}
-		offset += n
+		c.offset += n
 	}
+	return nil
 }
 
-// one emits the chunk at an offset and returns its size, 0 at the source's end.
-func (c *cutter) one(ctx context.Context, r io.Reader, s *Source, split splitter, offset int64, again bool) (size int64, err error) {
-	table := c.table + c.form.reading.Constants
-	p := &part{hash: newHash(table), eol: c.form.delimiter}
-	if !again {
-		if p.spool, err = spoolFile(c.dir); err != nil {
+// one emits the next chunk and returns its size, 0 at the section's end.
+func (c *cutter) one(ctx context.Context, r io.Reader, s *Source, split splitter, known *span, again bool) (size int64, err error) {
+	offset, kept, reading := c.offset, known != nil && known.Kept, &c.form.reading
+	p := &part{hash: newHash(reading.Constants), eol: c.form.delimiter}
+	convert := reading.Convert
+	if reading.After != nil && offset > 0 && !kept {
+		convert = reading.After(c.before)
+	}
+	if !again && !kept {
+		if p.spool, err = spoolFile(); err != nil {
 			return 0, err
 		}
 	}
@@ -92,8 +116,11 @@ func (c *cutter) one(ctx context.Context, r io.Reader, s *Source, split splitter
 		if split != nil {
 			n, ended = split.next(w, max(1, c.size-p.size), c.eof)
 		}
-		if err := p.take(w[:n], c.utf8); err != nil {
+		if err := p.take(w[:n], c.utf8 && !kept); err != nil {
 			return 0, err
+		}
+		if reading.After != nil {
+			c.before = append(c.before[max(0, len(c.before)-window):], w[:n]...)
 		}
 		c.start += n
 		if ended {
@@ -115,13 +142,20 @@ func (c *cutter) one(ctx context.Context, r io.Reader, s *Source, split splitter
 	if p.size == 0 {
 		return 0, nil
 	}
-	ch := &chunk{source: s, form: c.form, offset: offset, size: p.size, headers: c.form.first, table: table, sum: p.hash.Sum(nil), spool: p.spool}
+	ch := &chunk{source: s, form: c.form, offset: offset, size: p.size, headers: c.form.first, sum: p.hash.Sum(nil), spool: p.spool, kept: kept}
 	if offset > 0 {
 		ch.headers = c.form.rest
 	}
-	ch.convert, ch.line, c.line = c.form.reading.Convert, c.line, c.line+p.lines
+	ch.convert, ch.line, c.line = convert, c.line, c.line+p.lines
 	ch.rows = offset > 0 || p.lines > int64(c.form.heads) || p.lines == int64(c.form.heads) && p.open
-	ch.name = c.labels.next(ch.sum, offset)
+	switch {
+	case known == nil:
+		ch.name = c.plan.stamp(ch, p.head).label(c.labelStart)
+	case known.Sum != [sumBytes]byte(ch.sum):
+		return 0, fmt.Errorf("%s %w", s.Name, errChanged)
+	default:
+		ch.name = known.Label
+	}
 	ch.label = ch.name
 	if at := p.text.end(); c.utf8 && at >= 0 {
 		ch.bad = fmt.Errorf("not valid UTF-8 at byte %d of %s (--encoding names another encoding, such as windows-1252; --check_utf8=false sends it anyway)", offset+at, s.Name)
@@ -133,6 +167,7 @@ func (c *cutter) one(ctx context.Context, r io.Reader, s *Source, split splitter
 // part is a chunk that grows.
 type part struct {
 	hash  hash.Hash
+	head  []byte
 	size  int64
 	spool *os.File
 	text  utf8Check
@@ -147,6 +182,7 @@ func (p *part) take(b []byte, check bool) error {
 		return nil
 	}
 	p.hash.Write(b)
+	p.head = append(p.head, b[:min(len(b), headBytes-len(p.head))]...)
 	p.size += int64(len(b))
 	p.lines, p.open = p.lines+int64(bytes.Count(b, p.eol)), !bytes.HasSuffix(b, p.eol)
 	if check {
@@ -185,8 +221,8 @@ func (c *cutter) fill(r io.Reader) error {
 }
 
 // spoolFile is a temporary file that is gone when it is closed.
-func spoolFile(dir string) (*os.File, error) {
-	f, err := os.CreateTemp(dir, "dorisgo-load-")
+func spoolFile() (*os.File, error) {
+	f, err := os.CreateTemp("", "dorisgo-load-")
 	if err != nil {
 		return nil, fmt.Errorf("cannot make a temporary file for a stream's chunk: %w", err)
 	}

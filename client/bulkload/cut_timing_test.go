@@ -28,10 +28,10 @@ func BenchmarkCut(b *testing.B) {
 			b.SetBytes(int64(rows.Len()))
 			for b.Loop() {
 				c := &cutter{
-					form: mustForm(b, headers), table: "db.t", size: 4 << 20, utf8: true, labels: labels{prefix: "p", seen: map[labelKey]int{}},
+					form: mustForm(b, headers), size: 4 << 20, utf8: true,
 					emit: func(context.Context, *chunk) error { return nil },
 				}
-				if err := c.cut(b.Context(), &Source{Name: path, Size: int64(rows.Len())}); err != nil {
+				if err := c.cut(b.Context(), &Source{Name: path, Size: int64(rows.Len())}, &plan{end: noLimit}); err != nil {
 					b.Fatal(err)
 				}
 			}

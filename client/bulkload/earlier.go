@@ -24,20 +24,16 @@ var (
 // advise decides the label and the headers of a chunk's next attempt. A reply stands in
 // for the attempt's.
 func (r *run) advise(ctx context.Context, c *chunk) (map[string]string, *streamload.Reply, error) {
-	adviser, ok := r.o.Server.(Adviser)
-	if !ok || r.unadvised.Load() && c.label == c.name {
-		return c.headers, nil, nil
+	if c.kept {
+		return nil, &streamload.Reply{Status: "Label Already Exists", ExistingJobStatus: "FINISHED"}, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
-	a, err := adviser.Advise(ctx, c.name)
+	a, err := r.o.Server.Advise(ctx, c.name)
 	refusal, refused := errors.AsType[*streamload.Refusal](err)
 	switch {
-	case refused && c.label == c.name && refusal.Route:
-		r.unadvised.Store(true)
-		return c.headers, nil, nil
-	case refused && c.label == c.name && (refusal.Code == http.StatusUnauthorized || refusal.Code == http.StatusNotFound):
-		return c.headers, nil, nil // the load is refused as well, in the words that users know
+	case refused && c.label == c.name && (refusal.Route || refusal.Code == http.StatusUnauthorized || refusal.Code == http.StatusNotFound):
+		return c.headers, nil, nil // the server gives no advice, or refuses the load as well, in the words that users know
 	case refused && !refusal.Route:
 		return nil, &streamload.Reply{Status: "FAILED", Message: refusal.Text}, nil
 	case err != nil:
@@ -62,19 +58,12 @@ func (r *run) advise(ctx context.Context, c *chunk) (map[string]string, *streaml
 // that is empty. It finds what no label tells: a DELETE of all rows, and a TRUNCATE on a
 // server that gives no advice.
 func (r *run) emptied(ctx context.Context, c *chunk) bool {
-	adviser, ok := r.o.Server.(Adviser)
-	if !ok {
-		return false
-	}
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
 	r.counted.Do(func() {
-		if r.unadvised.Load() {
-			r.note("this server does not tell whether the rows of earlier loads are still there: after TRUNCATE or DROP, give another --label")
-		}
 		// Rows that are committed and not visible yet would not be counted.
-		if state, err := r.o.Server.State(ctx, c.label); err == nil && state == "VISIBLE" && c.stores() {
-			n, err := adviser.Count(ctx)
+		if state, err := r.o.Server.State(ctx, c.label); err == nil && (state == "VISIBLE" || state == "UNKNOWN") && c.stores() {
+			n, err := r.o.Server.Count(ctx)
 			r.empty = err == nil && n == 0
 		}
 	})

@@ -81,6 +81,10 @@ func (f *fakeDoris) frontend(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, `{"msg":"Unauthorized","code":401,"data":"Access denied","count":0}`)
 		return
 	}
+	if strings.HasSuffix(r.URL.Path, "/_loaded_chunks") { // so that only labels keep rows from being loaded twice
+		fmt.Fprint(w, `{"msg":"success","code":0,"data":{},"count":0}`)
+		return
+	}
 	if strings.HasSuffix(r.URL.Path, "/get_load_state") {
 		f.mu.Lock()
 		defer f.mu.Unlock()

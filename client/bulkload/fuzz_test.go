@@ -6,7 +6,6 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -21,10 +20,10 @@ func cutAll(t testing.TB, f *form, body string, size int64, pieces ...int) []*ch
 	t.Helper()
 	var list []*chunk
 	c := &cutter{
-		form: f, table: "db.t", size: size, labels: labels{prefix: "p", seen: map[labelKey]int{}}, buf: make([]byte, 16),
+		form: f, size: size, buf: make([]byte, 16),
 		emit: func(_ context.Context, ch *chunk) error { list = append(list, ch); return nil },
 	}
-	if err := c.cut(t.Context(), &Source{Name: Stdin, Stream: loadtest.Cut(body, pieces...), Size: -1}); err != nil {
+	if err := c.cut(t.Context(), &Source{Name: Stdin, Stream: loadtest.Cut(body, pieces...), Size: -1}, &plan{end: noLimit}); err != nil {
 		t.Fatal(err)
 	}
 	return list
@@ -185,29 +184,5 @@ func TestCutsDependOnTheBytesAlone(t *testing.T) {
 		if len(got) < 8 || !slices.Equal(got, want) {
 			t.Errorf("pieces %v: labels %q, want %q", pieces, got, want)
 		}
-	}
-}
-
-// TestEqualChunksHaveLabelsOfTheirOwn: files with the same bytes are all loaded.
-func TestEqualChunksHaveLabelsOfTheirOwn(t *testing.T) {
-	l := labels{prefix: "p", seen: map[labelKey]int{}}
-	sum := newHash("db.t").Sum(nil)
-	seen := map[string]bool{}
-	for range 3 {
-		for offset := range int64(3) {
-			seen[l.next(sum, offset)] = true
-		}
-	}
-	if len(seen) != 9 {
-		t.Errorf("%d labels, want 9: %v", len(seen), seen)
-	}
-	other := newHash("db.u").Sum(nil)
-	if seen[l.next(other, 0)] {
-		t.Error("another table has the same label")
-	}
-	long := labels{prefix: strings.Repeat("x", maxPrefix), seen: map[labelKey]int{}}
-	long.seen[labelKey{[16]byte(sum), 1<<63 - 1}] = 99998
-	if got := long.next(sum, 1<<63-1); len(got) > 128 || !strings.HasSuffix(got, "_"+strconv.Itoa(99999)) {
-		t.Errorf("label %q has %d characters", got, len(got))
 	}
 }

@@ -2,18 +2,22 @@ package bulkload
 
 import (
 	"crypto/sha256"
-	"encoding/hex"
+	"encoding/base64"
+	"encoding/binary"
 	"fmt"
 	"hash"
+	"hash/crc32"
 	"regexp"
-	"strconv"
+	"strings"
+
+	"dorisgo/meta"
 )
 
 // DefaultPrefix starts labels unless the user gives another.
 const DefaultPrefix = "dorisgo_load"
 
-// maxPrefix leaves room in a label's 128 characters for the rest of ours.
-const maxPrefix = 64
+// Of a prefix of up to maxPrefix characters, a label's 128 have room for keptPrefix.
+const maxPrefix, keptPrefix = 64, 36
 
 var prefixRule = regexp.MustCompile(`^[-_A-Za-z0-9:]+$`)
 
@@ -24,38 +28,57 @@ func checkPrefix(p string) error {
 	return nil
 }
 
-// newHash starts the hash of a chunk. Labels are a database's, so the table is
-// part of it: the same file may go into two tables.
-func newHash(table string) hash.Hash {
+// labelStart is what the labels of a prefix begin with.
+func labelStart(prefix string) string {
+	if len(prefix) > keptPrefix {
+		prefix = fmt.Sprintf("%s%08x", prefix[:keptPrefix-8], checksum([]byte(prefix)))
+	}
+	return prefix + meta.ChunkMark
+}
+
+// newHash starts the hash of a chunk, whose rows also get Reading.Constants.
+func newHash(constants string) hash.Hash {
 	h := sha256.New()
-	h.Write([]byte(table))
+	h.Write([]byte(constants))
 	h.Write([]byte{0})
 	return h
 }
 
-// labels derives labels. Equal chunks at equal offsets, as equal files have
-// them, are numbered in the order in which they come: which of them is which
-// does not matter.
-type labels struct {
-	prefix string
-	seen   map[labelKey]int
+func checksum(b []byte) uint32 { return crc32.ChecksumIEEE(b) }
+
+// fileID names a version of a file: it stays while lines are appended.
+type fileID struct {
+	// Name and Folder are hashes: see identify. Version counts from a hash of the table and its era, since labels are a database's.
+	Name            uint64
+	Folder, Version uint32
 }
 
-type labelKey struct {
-	sum    [16]byte
-	offset int64
+// stamp is what a label says of its chunk. Clusters keep labels, so its layout and its hashes cannot change.
+type stamp struct {
+	File         fileID
+	Offset, Size int64
+	// Head is the checksum of the first headBytes, by which the chunk is found at another offset.
+	Head uint32
+	Sum  [sumBytes]byte
 }
 
-func (l *labels) next(sum []byte, offset int64) string {
-	k := labelKey{[16]byte(sum[:16]), offset}
-	l.seen[k]++
-	label := labelOf(l.prefix, sum, offset)
-	if n := l.seen[k]; n > 1 {
-		label += "_" + strconv.Itoa(n)
+const (
+	headBytes = 1024
+	sumBytes  = 14
+	// placeChars are those of File and Offset in a label.
+	placeChars = 32
+)
+
+func (s *stamp) label(start string) string {
+	b, _ := binary.Append(nil, binary.BigEndian, s) // its size is fixed
+	text := base64.RawURLEncoding.EncodeToString(b)
+	return start + text[:placeChars] + ":" + text[placeChars:] + ":"
+}
+
+func parseLabel(start, label string) (s stamp, ok bool) {
+	b, err := base64.RawURLEncoding.DecodeString(strings.ReplaceAll(strings.TrimPrefix(label, start), ":", ""))
+	if err == nil {
+		_, err = binary.Decode(b, binary.BigEndian, &s)
 	}
-	return label
-}
-
-func labelOf(prefix string, sum []byte, offset int64) string {
-	return prefix + "_" + hex.EncodeToString(sum[:16]) + "_" + strconv.FormatInt(offset, 10)
+	return s, err == nil && s.Offset >= 0 && s.Size > 0 && s.label(start) == label
 }

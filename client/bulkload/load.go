@@ -22,12 +22,8 @@ const DefaultChunkBytes = 128 << 20
 type Server interface {
 	Load(ctx context.Context, label string, headers map[string]string, body streamload.Body) (*streamload.Reply, error)
 	State(ctx context.Context, label string) (string, error)
-}
-
-// Adviser is a Server that knows what became of the rows of earlier loads, as
-// *streamload.Client is. With any other, a finished label counts as loaded.
-type Adviser interface {
 	Advise(ctx context.Context, label string) (*streamload.Advice, error)
+	History(ctx context.Context, prefix string) (streamload.History, error)
 	Count(ctx context.Context) (int64, error)
 }
 
@@ -43,9 +39,11 @@ type Options struct {
 	Prepare func(ctx context.Context, s *Source) (*Reading, error)
 	// Prefix starts all labels.
 	Prefix string
+	// Force loads a file whole, as a new one, that would be refused because of earlier loads.
+	Force bool
 	// ChunkBytes is the size from which on a chunk ends; 0 is the default.
 	ChunkBytes int64
-	// Workers is how many chunks are sent at a time, at least 1.
+	// Workers is how many chunks are sent at a time, unless the order of rows matters to the table.
 	Workers int
 	// Compress sends bodies as LZ4 frames.
 	Compress bool
@@ -59,8 +57,6 @@ type Options struct {
 	// half of it is taken off by chance.
 	Retries    int
 	RetryPause time.Duration
-	// SpoolDir is for chunks of streams, empty for the system's.
-	SpoolDir string
 	// Rand is for pauses, 0 to 1; nil is math/rand.
 	Rand func() float64
 	// Sleep waits; nil is a timer.
@@ -97,9 +93,6 @@ func Run(ctx context.Context, sources []*Source, o Options) (*Report, error) {
 	o.ChunkBytes = cmp.Or(max(o.ChunkBytes, 0), DefaultChunkBytes)
 	o.fill()
 	r := &run{o: &o, report: newReport(&o, sources), began: time.Now()}
-	if n := chunksOf(sources, o.ChunkBytes); n > manyChunks && !f.whole {
-		r.note("about %d chunks: a server remembers 2000 finished labels of a database by default (label_num_threshold), and a run that is repeated needs them; larger chunks need fewer (--max_byte_per_task)", n)
-	}
 	r.all(ctx, f, sources)
 	r.report.finish(time.Since(r.began), ctx.Err() != nil)
 	return r.report, nil
@@ -139,21 +132,6 @@ func (o Options) Ask(ctx context.Context, question func(context.Context) error) 
 	}
 }
 
-// manyChunks is a number of labels that a database shared with others may forget
-// within one run.
-const manyChunks = 1000
-
-// chunksOf is about how many chunks the sources of known size give.
-func chunksOf(sources []*Source, chunkBytes int64) int64 {
-	n := int64(0)
-	for _, s := range sources {
-		if s.Size > 0 {
-			n += (s.Size + chunkBytes - 1) / chunkBytes
-		}
-	}
-	return n
-}
-
 // run is one call of Run.
 type run struct {
 	o     *Options
@@ -163,14 +141,11 @@ type run struct {
 	report *Report
 	// stopped says that no further chunk is worth sending.
 	stopped atomic.Bool
-	// unadvised says that the server does not know what became of earlier loads.
-	unadvised atomic.Bool
 	// counted guards empty: the table had no rows when the first finished label was met.
 	counted sync.Once
 	empty   bool
-	// listing guards earlier, which is nil until the server has answered.
-	listing sync.Mutex
-	earlier map[int64][]earlierChunk
+	// history is nil until the first source is prepared, which may create the table.
+	history *history
 }
 
 // all cuts and sends.
@@ -179,26 +154,25 @@ func (r *run) all(ctx context.Context, f *form, sources []*Source) {
 	cutting, stop := context.WithCancel(ctx)
 	defer stop()
 	var workers sync.WaitGroup
-	for range max(1, r.o.Workers) {
-		workers.Go(func() {
-			for c := range chunks {
-				r.deliver(ctx, c)
-				c.close()
-				if r.stopped.Load() {
-					stop()
-				}
+	work := func() {
+		for c := range chunks {
+			r.deliver(ctx, c)
+			c.close()
+			if r.stopped.Load() {
+				stop()
 			}
-		})
+		}
 	}
+	start := sync.OnceFunc(func() {
+		workers.Go(work)
+		for i := 1; i < r.o.Workers && !r.history.Ordered; i++ {
+			workers.Go(work)
+		}
+	})
 	cut := &cutter{
-		table: r.o.Table, size: r.o.ChunkBytes, dir: r.o.SpoolDir,
-		labels: labels{prefix: r.o.Prefix, seen: map[labelKey]int{}},
-		warn: func(s *Source, warnings []string) {
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			r.report.warn(s, warnings)
-		},
+		size: r.o.ChunkBytes, labelStart: labelStart(r.o.Prefix), warn: r.warn,
 		emit: func(ctx context.Context, c *chunk) error {
+			start()
 			select {
 			case chunks <- c:
 				return nil
@@ -209,10 +183,16 @@ func (r *run) all(ctx context.Context, f *form, sources []*Source) {
 		},
 	}
 	for _, s := range sources {
+		var p *plan
 		var err error
 		if cut.form, err = r.prepare(cutting, s, f); err == nil {
+			p, err = r.plan(cutting, s, cut.form)
+		} else if _, stop := errors.AsType[*StopError](err); !stop {
+			_ = r.recall(cutting) // the next source meets the same error
+		}
+		if err == nil {
 			cut.utf8 = r.o.CheckUTF8 && !cut.form.whole && !cut.form.reading.Encoded
-			err = cut.cut(cutting, s)
+			err = cut.cut(cutting, s, p)
 		}
 		if cutting.Err() != nil {
 			break
@@ -220,7 +200,7 @@ func (r *run) all(ctx context.Context, f *form, sources []*Source) {
 		r.mu.Lock()
 		r.report.read(s, err)
 		r.mu.Unlock()
-		if _, stop := errors.AsType[*StopError](err); stop {
+		if _, stop := errors.AsType[*StopError](err); stop || err != nil && r.history != nil && r.history.Ordered {
 			break
 		}
 	}
@@ -244,6 +224,9 @@ func (r *run) deliver(ctx context.Context, c *chunk) {
 		if ctx.Err() != nil && out.result == unknown {
 			r.resolve(ctx, c, &out)
 		}
+	}
+	if out.result > already && r.history.Ordered {
+		r.stopped.Store(true) // or its rows, once they are mended, would replace later ones
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -334,9 +317,6 @@ func (r *run) attempt(ctx context.Context, c *chunk) (*streamload.Reply, error) 
 		ctx, cancel = context.WithTimeout(ctx, r.o.Timeout)
 		defer cancel()
 	}
-	if err := r.skipLoaded(ctx, c); err != nil {
-		return nil, fmt.Errorf("%w: %w", errNoAdvice, err)
-	}
 	headers, reply, err := r.advise(ctx, c)
 	if reply != nil || err != nil {
 		return reply, err
@@ -393,6 +373,12 @@ func (r *run) resolve(ctx context.Context, c *chunk, out *outcome) {
 			return
 		}
 	}
+}
+
+func (r *run) warn(s *Source, warnings []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.report.warn(s, warnings)
 }
 
 func (r *run) note(format string, args ...any) {

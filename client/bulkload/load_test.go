@@ -125,7 +125,7 @@ func TestNobodyAnswers(t *testing.T) {
 	}
 	dial(dead)
 	r := mustRun(t, mustExpand(t, nil, path), o)
-	if r.Status != Failed || r.Chunks.Unknown != 0 || r.Chunks.Failed == 0 || !strings.Contains(r.Failures[0].Reason, "no answer from "+dead) {
+	if r.Status != Failed || r.Chunks.Unknown != 0 || !strings.Contains(r.Failures[0].Reason, "no answer from "+dead) {
 		t.Errorf("report %+v", r)
 	}
 	// The next address is tried at once.
@@ -444,29 +444,6 @@ func TestRefusedOptions(t *testing.T) {
 	}
 }
 
-// taker loads everything.
-type taker struct{}
-
-func (taker) Load(context.Context, string, map[string]string, streamload.Body) (*streamload.Reply, error) {
-	return &streamload.Reply{Status: "Success"}, nil
-}
-
-func (taker) State(context.Context, string) (string, error) { return "VISIBLE", nil }
-
-// TestManyChunksAreToldOf: labels that a server would forget make a repeated run
-// unsafe.
-func TestManyChunksAreToldOf(t *testing.T) {
-	path, _ := rowsFile(t, t.TempDir(), "a", 1300)
-	for size, want := range map[int64]bool{9: true, 100: false} {
-		o := Options{Server: taker{}, Prefix: "p", ChunkBytes: size}
-		told := false
-		o.Note = func(s string) { told = told || strings.Contains(s, "about 1300 chunks") }
-		if r := mustRun(t, mustExpand(t, nil, path), o); r.Status != Success || told != want {
-			t.Errorf("chunks of %d bytes: told %v, report %+v", size, told, r)
-		}
-	}
-}
-
 // TestPauses: back-off doubles up to its bound, and half of it is chance.
 func TestPauses(t *testing.T) {
 	chance := 0.0
@@ -495,7 +472,7 @@ func TestReportTexts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"Partial: ", "not loaded: " + path + ", bytes 108 to 216, label p_", "too many filtered rows", "rows in error: http://be/log", "run the same command again"} {
+	for _, want := range []string{"Partial: ", "not loaded: " + path + ", bytes 108 to 216, label p:file:", "too many filtered rows", "rows in error: http://be/log", "run the same command again"} {
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("text lacks %q:\n%s", want, text.String())
 		}

@@ -16,6 +16,10 @@ type Reading struct {
 	// Convert, if set, writes what is sent for a chunk, line for line. first says that the
 	// chunk is the source's first. Several goroutines call it.
 	Convert func(w io.Writer, r io.Reader, first bool) error
+	// After, if set, gives the Convert for a chunk that follows some bytes. It is for lines that depend on those before.
+	After func(before []byte) func(w io.Writer, r io.Reader, first bool) error
+	// Log says that the file may be rotated: renamed, and begun anew under its old name.
+	Log bool
 	// Audit, if set, reads the bytes while they are cut, in a goroutine of its own, and returns
 	// more warnings.
 	Audit func(io.Reader) []string

@@ -1,7 +1,8 @@
 package bulkload
 
 import (
-	"bytes"
+	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,8 +30,10 @@ type Source struct {
 	Size int64
 	// Unpack is the compression to undo before chunks are cut, "" for none.
 	Unpack string
+	// Upload is the user's name for the file, if this is a finished copy of it.
+	Upload string
 
-	// held is what Peek has opened for Stream.
+	// held is what scan has opened for Stream.
 	held io.Closer
 	// saved has the bytes of a stream, after Save.
 	saved *io.SectionReader
@@ -177,14 +180,14 @@ func (s *Source) Once() bool {
 // IsFile reports whether the bytes to load lie under the source's name.
 func (s *Source) IsFile() bool { return !s.Once() && s.saved == nil && s.Unpack == "" }
 
-// Save reads a stream to its end, so that it can be read again from a temporary file in dir. That lasts as long as the Source.
-func (s *Source) Save(ctx context.Context, dir string) error {
+// Save reads a stream to its end, so that it can be read again from a temporary file. That lasts as long as the Source.
+func (s *Source) Save(ctx context.Context) error {
 	r, err := s.Open(ctx)
 	if err != nil {
 		return err
 	}
 	defer r.Close()
-	f, err := spoolFile(dir)
+	f, err := spoolFile()
 	if err != nil {
 		return err
 	}
@@ -199,21 +202,41 @@ func (s *Source) Save(ctx context.Context, dir string) error {
 
 // Peek returns the first n unpacked bytes, or all if there are fewer. They are still there
 // to be loaded.
-func (s *Source) Peek(ctx context.Context, n int) ([]byte, error) {
+func (s *Source) Peek(ctx context.Context, n int) (b []byte, _ error) {
+	err := s.scan(ctx, nil, func(in *bufio.Reader) (err error) {
+		b, err = io.ReadAll(io.LimitReader(in, int64(n)))
+		return err
+	})
+	return b, err
+}
+
+// scan shows the bytes that are cut, from their start. What use reads of a stream is kept in a temporary file, to be read again.
+func (s *Source) scan(ctx context.Context, decode func(io.Reader) io.Reader, use func(*bufio.Reader) error) (failed error) {
 	once := s.Once()
-	r, err := s.Open(ctx)
+	opened, err := s.Open(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	b, err := io.ReadAll(io.LimitReader(r, int64(n)))
-	if once && err == nil {
-		s.Stream, s.Unpack, s.held = io.MultiReader(bytes.NewReader(b), r), "", r
-		return b, nil
+	var r io.Reader = opened
+	if once {
+		spool, err := spoolFile()
+		if err != nil {
+			return errors.Join(err, opened.Close())
+		}
+		w := bufio.NewWriter(spool) // it keeps an error that use may overlook
+		defer func() { failed = cmp.Or(failed, w.Flush()) }()
+		r = io.TeeReader(opened, w)
+		s.Stream, s.Unpack, s.held = io.MultiReader(io.NewSectionReader(spool, 0, noLimit), opened), "", both{spool, opened}
+	} else {
+		defer opened.Close()
 	}
-	if err = errors.Join(err, r.Close()); err != nil {
-		return nil, fmt.Errorf("cannot read %s: %w", s.Name, err)
+	if decode != nil {
+		r = decode(r)
 	}
-	return b, nil
+	if err := use(bufio.NewReaderSize(r, 64<<10)); err != nil && err != io.EOF { //nolint:errorlint // a wrapped EOF is damage
+		return fmt.Errorf("cannot read %s: %w", s.Name, err)
+	}
+	return nil
 }
 
 // open starts to read the bytes to load. again says that they can be read a

@@ -16,12 +16,13 @@ type splitter interface {
 	next(w []byte, least int64, eof bool) (n int, ended bool)
 }
 
-func (f *form) splitter() splitter {
+// splitter starts at a row, or with first at the start of the file.
+func (f *form) splitter(first bool) splitter {
 	var s splitter = &lines{eol: f.delimiter}
 	if f.enclose != 0 {
-		s = &records{form: f, bom: f.heads == 0}
+		s = &records{form: f, bom: first && f.heads == 0}
 	}
-	if f.heads > 0 {
+	if first && f.heads > 0 {
 		return &heads{lines: lines{eol: f.delimiter}, left: f.heads, rows: s}
 	}
 	return s

@@ -167,7 +167,11 @@ func (p *plan) choose(s *spelling, given string) error {
 		if i := bits.TrailingZeros(set); b.changed[i] || given != "" && given != "." {
 			x.respell, x.choice = s, s.choices[i]
 			if w := x.shortYear[i]; s == dates && w.line != 0 {
-				p.warn("column %s has years of two digits, which are read as 1970 to 2069: %s is in %s", x.column, w, x.year[i])
+				window := "1970 to 2069"
+				if x.past = arePast(x.decades[i]); x.past {
+					window = "1930 to 2029"
+				}
+				p.warn("column %s has years of two digits, which are read as %s: %s is in %s", x.column, window, w, x.spelled(w.text)[:4])
 			}
 			if words := s.words[i]; bits.OnesCount(set) == 1 && !slices.Contains(p.found, words) {
 				p.found = append(p.found, words)

@@ -19,6 +19,11 @@ type shape struct {
 	// digits and scale are the most before and after the decimal mark, under each choice of it.
 	digits, scale [maxChoices]int
 	exponent      bool
+	// infinite says that there is a value such as inf, which is not counted.
+	infinite bool
+	// strays counts the values that do not look like numbers; stray is the first.
+	strays int
+	stray  witness
 	// inexact says that a DOUBLE would change some number.
 	inexact [maxChoices]bool
 	// code is the first number that may as well be a code, such as 12- or 1E5; amount says that
@@ -123,6 +128,7 @@ func (p *plan) decide(x *field, o *Options) {
 	x.kind = anyText
 	switch numeric := readable(&x.number, numbers, o.Decimal); {
 	case n == 0:
+	case x.infinite && !numeric && x.plainNumbers < n:
 	case x.booleans == n:
 		x.kind = boolean
 	case numeric && x.code.line != 0 && !x.amount:
@@ -133,6 +139,8 @@ func (p *plan) decide(x *field, o *Options) {
 		x.kind = fraction
 	case !x.noDate && readable(&x.date, dates, o.DateOrder):
 		x.kind = moment
+	case x.stray.line != 0 && x.strays*10 <= n:
+		p.warn("column %s is made a STRING, since %s is no number (%d of %d values), so it sorts as text", x.column, x.stray, x.strays, n)
 	}
 }
 
@@ -158,9 +166,9 @@ func (x *field) typeName() string {
 		return "JSON"
 	case x.kind == anyText:
 		return "STRING"
-	case (x.exponent || scale > exactScale) && !x.inexact[mark]:
+	case (x.exponent || x.infinite || scale > exactScale) && !x.inexact[mark]:
 		return "DOUBLE"
-	case x.exponent, digits+scale > value.MaxDecimalPrecision:
+	case x.exponent, x.infinite, digits+scale > value.MaxDecimalPrecision:
 		return "STRING"
 	case scale == 0 && digits <= bigintDigits:
 		return "BIGINT"
@@ -256,14 +264,15 @@ func CreateTable(db, table string, columns []streamload.Column) string {
 	if db != "" {
 		name = Quoted(db) + "." + name
 	}
+	isLog := len(columns) == 1 && columns[0] == logColumn || slices.Contains(columns, levelColumn) && slices.Contains(columns, logColumn)
 	lines := make([]string, len(columns))
 	for i, c := range columns {
 		lines[i] = "  " + Quoted(c.Name) + " " + c.Type
-		if mayCut(c.Type) {
+		if !isLog {
 			lines[i] += " COMMENT '" + guessedComment + "'"
 		}
 	}
-	if len(columns) == 1 && columns[0] == logColumn || slices.Contains(columns, levelColumn) && slices.Contains(columns, logColumn) {
+	if isLog {
 		lines = append(lines, "  "+logIndex)
 	}
 	return "CREATE TABLE IF NOT EXISTS " + name + " (\n" + strings.Join(lines, ",\n") + "\n) DISTRIBUTED BY RANDOM BUCKETS AUTO\n" +

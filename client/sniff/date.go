@@ -68,6 +68,13 @@ func readDate(s, order string) (string, bool) {
 	return fmt.Sprintf("%s %02d:%s", at.Format(time.DateOnly), hour, rest), true
 }
 
+// arePast reports whether years of two digits belong to the last century, by a bit for each decade that they have.
+// The 50s and 60s do, unless they only continue the 30s and 40s, as dates of maturity do.
+func arePast(decades uint16) bool {
+	const near, far, old = 0b11 << 3, 0b11 << 5, 0b111 << 7
+	return decades&far != 0 && (decades&old != 0 || decades&near == 0)
+}
+
 // isISO reports whether a text begins as 2024-01-31 does, and has no AM or PM.
 func isISO(s string) bool {
 	return len(s) >= 10 && s[4] == '-' && s[7] == '-' && isDigits(s[:4]) && isDigits(s[5:7]) && isDigits(s[8:10]) && !strings.ContainsAny(s[len(s)-2:], "mM")

@@ -16,6 +16,8 @@ type field struct {
 	// respell is nil if the server reads the values as they are.
 	respell *spelling
 	choice  string
+	// past says that years of two digits are read as 1930 to 2029.
+	past bool
 	// blanks says that a word such as NA is sent as an empty field. With keepsNaN, NaN is a value.
 	blanks, keepsNaN bool
 	// row is the last object of JSON that had it, and spelling its key there.
@@ -27,10 +29,12 @@ type field struct {
 
 // noteCode keeps the first of some texts that are digits with a leading zero, such as the postcode 01067.
 func noteCode(first *witness, line int, text string) {
-	if len(text) > 1 && text[0] == '0' && first.line == 0 && isDigits(text) {
+	if first.line == 0 && isCode(text) {
 		first.note(line, text)
 	}
 }
+
+func isCode(text string) bool { return len(text) > 1 && text[0] == '0' && isDigits(text) }
 
 // warnOfCode tells of a code in a numeric column. The server does not, since it is the same number.
 func (n *notes) warnOfCode(x *field, code witness) {
@@ -53,9 +57,10 @@ type evidence struct {
 	// serials counts what may be a spreadsheet's count of days; serial is the first.
 	serials int
 	serial  witness
-	// shortYear is the date with the latest year of two digits, under each order.
+	// shortYear is the date with the latest year of two digits, under each order. decades has a bit for those of all such years.
 	shortYear [maxChoices]witness
 	year      [maxChoices]string
+	decades   [maxChoices]uint16
 	// odd is the first text with each of the oddities.
 	odd [maxOddities]witness
 	shape
@@ -99,6 +104,14 @@ func (x *field) see(line int, v item) {
 		x.nullWord = x.nullWord || v.text != "" && !strings.EqualFold(v.text, "null")
 		return
 	}
+	if x.kind == undecided && !v.json && strings.Trim(v.text, "0123456789.,+-eE ") != "" {
+		if word := strings.TrimLeft(v.text, "+-"); !v.quoted && (strings.EqualFold(word, "inf") || strings.EqualFold(word, "infinity")) {
+			x.infinite = true
+			return
+		}
+		x.strays++
+		x.stray.note(line, v.text)
+	}
 	x.values++
 	var number, date [maxChoices]string
 	switch {
@@ -132,7 +145,10 @@ func (x *field) see(line int, v item) {
 func (x *field) seeDate(line int, text string) [maxChoices]string {
 	readings, _ := x.date.cast(dates, line, text)
 	for i, d := range readings {
-		if d != "" && d[:4] > x.year[i] && !strings.Contains(text, d[:4]) {
+		if d == "" || strings.Contains(text, d[:4]) {
+			continue
+		}
+		if x.decades[i] |= 1 << (d[2] - '0'); d[:4] > x.year[i] {
 			x.shortYear[i], x.year[i] = witness{line, strings.Clone(text)}, d[:4]
 		}
 	}
@@ -194,6 +210,9 @@ func (x *field) spelled(text string) string {
 		return text
 	}
 	if out, ok := x.respell.read(text, x.choice); ok {
+		if x.past && out >= "2030" && !strings.Contains(text, out[:4]) {
+			return "19" + out[2:]
+		}
 		return out
 	}
 	return text

@@ -142,6 +142,14 @@ type item struct {
 	enclosed bool
 }
 
+// sent is the value in the spelling that the server gets.
+func (v item) sent() string {
+	if v.json {
+		return v.text
+	}
+	return v.field.spelled(v.text)
+}
+
 // plan is what is known of a text's rows.
 type plan struct {
 	notes
@@ -269,6 +277,12 @@ func (f *File) Into(ctx context.Context, columns []streamload.Column) (*Plan, er
 	}
 	p.addFolders(columns, fields)
 	p.convertIfNeeded()
+	p.Log = p.IsTimedLog() || f.format() == linesFormat || logName.MatchString(filepath.Base(f.source.Name))
+	if log, ok := p.text.(*timedLog); ok && f.packed == "" {
+		p.After = func(before []byte) func(io.Writer, io.Reader, bool) error {
+			return p.converter(log.after(before), true)
+		}
+	}
 	if rows.partly {
 		p.Audit = p.audit
 	} else {
@@ -311,7 +325,12 @@ func (p *Plan) convertIfNeeded() {
 		delete(p.Headers, "strip_outer_array")
 		p.Headers["read_json_by_line"] = "true"
 	}
-	p.Convert = func(w io.Writer, r io.Reader, first bool) error {
+	p.Convert = p.converter(p.text, respell)
+}
+
+func (p *Plan) converter(t text, respell bool) func(w io.Writer, r io.Reader, first bool) error {
+	f := p.file
+	return func(w io.Writer, r io.Reader, first bool) error {
 		r, done, err := f.unpacked(r)
 		if err != nil {
 			return err
@@ -321,7 +340,7 @@ func (p *Plan) convertIfNeeded() {
 			r = f.decoded(r)
 		}
 		if respell {
-			return p.text.convert(w, r, first)
+			return t.convert(w, r, first)
 		}
 		_, err = io.Copy(w, r)
 		return err
@@ -424,12 +443,15 @@ func (p *Plan) Rows(ctx context.Context, n int) (names []string, rows [][]*strin
 				if !shown || v.null {
 					continue
 				}
-				if row[i] = new(v.text); v.json {
-					continue
-				}
-				if *row[i] = v.field.spelled(v.text); !told[v.field] && !v.field.kind.takes(*row[i]) {
-					told[v.field] = true
-					p.Warnings = append(p.Warnings, fmt.Sprintf("column %s cannot hold %s, which makes a bad row", v.field.column, witness{line, v.text}))
+				row[i] = new(v.sent())
+				switch x := v.field; {
+				case told[x]:
+				case !v.json && !x.kind.takes(*row[i]):
+					told[x] = true
+					p.Warnings = append(p.Warnings, fmt.Sprintf("column %s cannot hold %s, which makes a bad row", x.column, witness{line, v.text}))
+				case x.kind == integer && rounds(0, *row[i]):
+					told[x] = true
+					p.Warnings = append(p.Warnings, fmt.Sprintf("column %s has whole numbers, so %s is rounded", x.column, witness{line, v.text}))
 				}
 			}
 			if len(rows) < n {

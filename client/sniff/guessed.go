@@ -14,29 +14,22 @@ import (
 	"dorisgo/value"
 )
 
-// The server rounds a number to the scale of its DECIMAL, and drops the time of day from a DATE. That is right only for
-// a type that somebody has chosen. So a comment marks a guessed type, and a file that it would cut is refused.
+// The server rounds a number to the scale of its column, drops its leading zeros, and drops the time of day from a DATE.
+// That is right only for a type that somebody has chosen. So a comment marks a guessed type, and a file that it would cut
+// is refused. So is a file with more columns than such a table.
 
 const guessedComment = "type guessed from a file"
-
-// mayCut reports whether a type is a DATE, or a DECIMAL with a fraction.
-func mayCut(typ string) bool { return scaleOf(typ) > 0 || strings.EqualFold(typ, "DATE") }
 
 func scaleOf(typ string) int {
 	_, scale, _ := digitsOf(strings.ToUpper(typ))
 	return scale
 }
 
-// IsGuessed reports whether a column has a guessed type that could cut the values of later files.
-func IsGuessed(c streamload.Column) bool { return c.Comment == guessedComment && mayCut(c.Type) }
+// IsGuessed reports whether a column has a guessed type.
+func IsGuessed(c streamload.Column) bool { return c.Comment == guessedComment }
 
-// cuts reports whether a DATE, whose scale is 0, or a DECIMAL would change a value in SQL's spelling.
-func cuts(scale int, text string) bool {
-	text = strings.TrimSpace(text)
-	if scale == 0 {
-		micros, err := value.ParseDateTime([]byte(text), value.MaxDateTimeScale, time.UTC)
-		return err == nil && micros%(24*time.Hour).Microseconds() != 0
-	}
+// rounds reports whether a number in SQL's spelling has more than so many digits after the point.
+func rounds(scale int, text string) bool {
 	if strings.ContainsAny(text, "eE") {
 		n, _ := strconv.ParseFloat(text, 64) // the server tells of other texts
 		text = strconv.FormatFloat(n, 'f', -1, 64)
@@ -45,32 +38,55 @@ func cuts(scale int, text string) bool {
 	return len(strings.TrimRight(fraction, "0")) > scale && isDigits(fraction)
 }
 
-func cutError(c streamload.Column, what string) error {
-	wider := dateTime
-	if scaleOf(c.Type) > 0 {
-		wider = "DECIMAL(38,18)"
+// widerThan names a type for a value that a column's would change, and is "" for any other.
+func (x *field) widerThan(typ string, scale int, text string) string {
+	switch numeric := x.kind == integer || x.kind == fraction; { // a field that an expression reads has no kind
+	case numeric && isCode(text):
+		return "STRING"
+	case (x.kind == integer || numeric && scale > 0) && rounds(scale, text):
+		return "DECIMAL(38,18)"
+	case x.kind == moment && strings.EqualFold(typ, "DATE"):
+		if micros, err := value.ParseDateTime([]byte(text), value.MaxDateTimeScale, time.UTC); err == nil && micros%(24*time.Hour).Microseconds() != 0 {
+			return dateTime
+		}
 	}
+	return ""
+}
+
+func cutError(c streamload.Column, what, wider string) error {
 	return fmt.Errorf("column %s has the guessed type %s, which would cut %s: choose a type, as in ALTER TABLE … MODIFY COLUMN %s %s COMMENT ''",
 		c.Name, strings.ToUpper(c.Type), what, Quoted(c.Name), wider)
 }
 
-// checkGuessed refuses a text with a value that a guessed type would cut.
+func newColumnError(name, what, typ string) error {
+	return fmt.Errorf("the table was made from a file without the column %s, and would lose %s: add it, as in ALTER TABLE … ADD COLUMN %s %s, or name the fields to load with -H 'columns: …'",
+		name, what, Quoted(name), typ)
+}
+
+// checkGuessed refuses a text with a value that a guessed type would cut, or that a guessed table has no column for.
 func (f *File) checkGuessed(ctx context.Context, t text, columns []streamload.Column) (cut error) {
-	scales := map[string]int{}
-	for _, c := range columns {
+	type guess struct{ at, scale int }
+	guessed := map[string]guess{}
+	for i, c := range columns {
 		if IsGuessed(c) {
-			scales[c.Name] = scaleOf(c.Type)
+			guessed[c.Name] = guess{i, scaleOf(c.Type)}
 		}
 	}
-	if len(scales) == 0 {
+	if len(guessed) == 0 {
 		return nil
 	}
+	chosen := f.namesFields()
 	see := func(line int, values []item) bool {
 		for _, v := range values {
 			x := v.field
-			// A field that an expression reads has no kind.
-			if scale, ok := scales[x.column]; ok && x.kind != anyText && (v.json && cuts(scale, v.text) || !v.json && cuts(scale, x.spelled(v.text))) {
-				cut = cutError(columns[indexOf(columns, x.column)], witness{line, v.text}.String())
+			switch g, ok := guessed[x.column]; {
+			case v.null, v.text == "":
+			case x.column == "" && !chosen:
+				cut = newColumnError(x.name, witness{line, v.text}.String(), "STRING")
+			case ok:
+				if wider := x.widerThan(columns[g.at].Type, g.scale, strings.TrimSpace(v.sent())); wider != "" {
+					cut = cutError(columns[g.at], witness{line, v.text}.String(), wider)
+				}
 			}
 		}
 		return cut == nil && ctx.Err() == nil
@@ -78,6 +94,9 @@ func (f *File) checkGuessed(ctx context.Context, t text, columns []streamload.Co
 	_ = f.scan(ctx, f.rereadable(), func(r io.Reader) error { return t.walk(r, see) }) // the load tells of damage
 	return cmp.Or(cut, ctx.Err())
 }
+
+// namesFields reports whether the user has said which fields to load.
+func (f *File) namesFields() bool { return f.o.Headers["columns"]+f.o.Headers["jsonpaths"] != "" }
 
 // checkGuessedParquet is checkGuessed by the types of a Parquet file.
 func (f *File) checkGuessedParquet(ctx context.Context, columns []streamload.Column) error {
@@ -87,11 +106,15 @@ func (f *File) checkGuessedParquet(ctx context.Context, columns []streamload.Col
 	own, err := f.parquetColumns(ctx)
 	for _, c := range own {
 		at := indexOf(columns, c.Name)
+		if at < 0 && !f.namesFields() {
+			return newColumnError(c.Name, "its values", c.Type)
+		}
 		if at < 0 || !IsGuessed(columns[at]) {
 			continue
 		}
-		if scaleOf(c.Type) > scaleOf(columns[at].Type) || c.Type == "FLOAT" || c.Type == "DOUBLE" || strings.HasPrefix(c.Type, "DATETIME") {
-			return cutError(columns[at], "the file's "+c.Type)
+		_, scale, exact := digitsOf(strings.ToUpper(columns[at].Type))
+		if exact && (scaleOf(c.Type) > scale || c.Type == "FLOAT" || c.Type == "DOUBLE") || strings.EqualFold(columns[at].Type, "DATE") && strings.HasPrefix(c.Type, "DATETIME") {
+			return cutError(columns[at], "the file's "+c.Type, commonType(strings.ToUpper(columns[at].Type), c.Type))
 		}
 	}
 	return err

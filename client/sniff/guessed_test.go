@@ -20,7 +20,7 @@ func typed(columns []streamload.Column) (list []struct{ name, typ string }) {
 
 func TestAGuessedTypeCutsNoValue(t *testing.T) {
 	made := CreateTable("", "t", []streamload.Column{{Name: "n", Type: "BIGINT"}, {Name: "day", Type: "DATE"}, {Name: "price", Type: "DECIMAL(18,4)"}})
-	if strings.Count(made, guessedComment) != 2 {
+	if strings.Count(made, guessedComment) != 3 {
 		t.Errorf("the statement is %s", made)
 	}
 	guessed := []streamload.Column{{Name: "day", Type: "date", Comment: guessedComment}, {Name: "price", Type: "decimal(18,4)", Comment: guessedComment}}
@@ -51,6 +51,49 @@ func TestAGuessedTypeCutsNoValue(t *testing.T) {
 		}
 		if got := outcomeOf(t, sources[0], tt.text, Options{}, chosen); strings.Contains(got, "would cut") {
 			t.Errorf("%.60q gives %.300s with chosen types", tt.text, got)
+		}
+	}
+}
+
+func TestAGuessedTableLosesNothing(t *testing.T) {
+	columns := []streamload.Column{{Name: "id", Type: "bigint", Comment: guessedComment}, {Name: "name", Type: "string", Comment: guessedComment}}
+	for _, tt := range []struct{ text, columns, want string }{
+		{"id,name\n0,a\n-7,007\n3.0,\n", "", "sent:"},
+		{"id,name\n2.7,a\n", "", "MODIFY COLUMN `id` DECIMAL(38,18)"},
+		{`{"id": 2.7}`, "", "MODIFY COLUMN `id` DECIMAL(38,18)"},
+		{"id,name\n01067,a\n", "", "MODIFY COLUMN `id` STRING"},
+		{"id,name,city\n1,a,\n", "", "sent:"},
+		{"id,name,city\n1,a,Ulm\n", "", "ADD COLUMN `city`"},
+		{`{"id": 1, "city": "Ulm"}`, "", "ADD COLUMN `city`"},
+		{"id,name,city\n1,a,Ulm\n", "id, name, city", "sent:"},
+	} {
+		o := Options{}
+		if tt.columns != "" {
+			o.Headers = map[string]string{"columns": tt.columns}
+		}
+		if got := outcome(t, tt.text, o, columns); !strings.Contains(got, tt.want) {
+			t.Errorf("%q gives %s", tt.text, got)
+		}
+	}
+	if got := outcome(t, `{"id": 2.75}`, Options{}, people); !strings.Contains(got, `"2.75" on line 1 is rounded`) {
+		t.Errorf("the preview for a chosen type is %s", got)
+	}
+}
+
+func TestGuessesOfOddValues(t *testing.T) {
+	numbers := "id,v\n" + strings.Repeat("1,1.5\n", 20)
+	for text, want := range map[string]string{
+		numbers + "2,#DIV/0!\n":                   "{v DECIMAL(18,4)}",
+		numbers + "2,-inf\n":                      "{v DOUBLE}",
+		numbers + "2,unknown\n":                   `column v is made a STRING, since "unknown" on line 22 is no number`,
+		"id,v\n1,2024-01-31\n2,infinity\n":        "{v STRING}",
+		"id,v\n1,6/14/62\n2,6/8/81\n3,6/8/05\n":   "1|1962-06-14|2|1981-06-08|3|2005-06-08|",
+		"id,v\n1,6/14/62\n2,6/4/69\n3,6/4/2045\n": "1|1962-06-14|2|1969-06-04|3|2045-06-04|",
+		"id,v\n1,6/14/31\n2,6/4/45\n3,6/14/55\n":  "1|2031-06-14|2|2045-06-04|3|2055-06-14|",
+		"id,v\n1,6/14/98\n2,6/14/24\n3,6/14/35\n": "1|1998-06-14|2|2024-06-14|3|2035-06-14|",
+	} {
+		if got := outcome(t, text, Options{}, nil); !strings.Contains(got, want) {
+			t.Errorf("%q gives %s", text, got)
 		}
 	}
 }

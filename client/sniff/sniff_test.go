@@ -121,7 +121,7 @@ func TestInto(t *testing.T) {
 		{"an array below a title, in a fence", "People\n```json\n[\n{\"id\": 1}\n]\n```\n", Options{}, "sent:{\"id\":1}\n"},
 		{"JSON within a field", head + "1,\"[\n{\"\"id\"\":2}]\",,\n", Options{}, "column_separator:,"},
 		{"a name twice", "id,name,born,price,name\n1,a,,,b\n", Options{}, "the header has name more than once: the later ones are named with _2, _3 and so on the table has no column name_2: left out (1 value, from line 2)] sent:\n1,a,,,b\n"},
-		{"a year of two digits", head + "1,a,17.05.65,\n2,b,17.05.99,\n", Options{}, `read as 1970 to 2069: "17.05.65" on line 2 is in 2065`},
+		{"a year of two digits", head + "1,a,17.05.65,\n2,b,17.05.99,\n", Options{}, `read as 1930 to 2029: "17.05.65" on line 2 is in 1965`},
 		{"psql", " id | name |    born    | price \n----+------+------------+-------\n  1 | Zoë  | 1990-05-17 | 1234.5\n(1 row)\n\n", Options{}, "sent:\n\n1|Zoë|1990-05-17|1234.5\n\n\n"},
 		{"sqlcmd", head + "--,----,----,-----\n1,NULL,,\n\n(1 rows affected)\n", Options{}, "may stand for NULL"},
 		{"mysql", "id\tname\tborn\tprice\n1\ta\\tb\t\t\n", Options{}, "backslashes that may be escapes"},

@@ -96,7 +96,8 @@ func kindOfText(text string) kind {
 // isNull reports whether people write a text for "no value".
 func isNull(text string) bool {
 	text = strings.TrimSpace(text)
-	return len(text) <= 4 && slices.Contains([]string{"", `\n`, "null", "na", "n/a", "#n/a", "none", "nan", "-"}, strings.ToLower(text))
+	return len(text) <= 4 && slices.Contains([]string{"", `\n`, "null", "na", "n/a", "#n/a", "none", "nan", "-"}, strings.ToLower(text)) ||
+		strings.HasPrefix(text, "#") && slices.Contains([]string{"#DIV/0!", "#VALUE!", "#REF!", "#NAME?", "#NUM!", "#NULL!"}, text)
 }
 
 // column is a name that a field of a file can have in a load.

@@ -2,6 +2,7 @@ package sniff
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"errors"
 	"io"
@@ -126,6 +127,17 @@ func (l *timedLog) walk(r io.Reader, visit func(line int, values []item) bool) e
 		}
 		return visit(r.line, []item{{field: fields[0], text: at}, {field: fields[1], text: level, null: level == ""}, {field: fields[2], text: r.raw}})
 	})
+}
+
+// after is the rest of the log, which follows some lines.
+func (l *timedLog) after(before []byte) *timedLog {
+	rest := &timedLog{sheet: new(*l.sheet), clock: l.clock, start: l.start}
+	rest.heads = 0
+	_ = rest.walk(bytes.NewReader(before), func(_ int, values []item) bool { // the lines were read before
+		rest.start = strings.Clone(values[0].text)
+		return true
+	})
+	return rest
 }
 
 func (l *timedLog) convert(to io.Writer, from io.Reader, _ bool) error {

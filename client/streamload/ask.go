@@ -54,16 +54,24 @@ func (c *Client) Advise(ctx context.Context, label string) (*Advice, error) {
 	return a, nil
 }
 
-// Finished is a load that has been committed. Rows counts those that it has loaded or filtered.
-type Finished struct {
-	Label string
-	Rows  int64
+// History is what a table has of files: see reload.History.
+type History struct {
+	Era               string
+	Ordered, Replaces bool
+	ForgottenMs       int64
+	Chunks            []LoadedChunk
 }
 
-// Finished lists the table's loads whose labels begin with a prefix and are still remembered, oldest first.
-func (c *Client) Finished(ctx context.Context, prefix string) (loads []Finished, _ error) {
-	err := c.ask(ctx, c.path()+"_load_labels?prefix="+url.QueryEscape(prefix), &loads)
-	return loads, err
+// LoadedChunk is a part of a file: see reload.Chunk.
+type LoadedChunk struct {
+	Label      string
+	Kept, Gone bool
+}
+
+// History lists the chunks whose labels begin with a prefix.
+func (c *Client) History(ctx context.Context, prefix string) (h History, _ error) {
+	err := c.ask(ctx, c.path()+"_loaded_chunks?prefix="+url.QueryEscape(prefix), &h)
+	return h, err
 }
 
 // Count is the number of the table's rows. It takes SELECT_PRIV.

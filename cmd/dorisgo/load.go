@@ -26,7 +26,7 @@ type loadFlags struct {
 	login
 	table                  string
 	sniff                  sniff.Options
-	create, dryRun         bool
+	create, dryRun, force  bool
 	header                 []string
 	curlHeaders            []string
 	label                  string
@@ -50,13 +50,10 @@ Format, compression, encoding, separator, quotes and header are found in each fi
 and columns are matched by name. Headers that are given win. --create makes the table
 from the file, and --dry-run shows what would be done.
 
-Each chunk has a label made of the prefix, a hash of its bytes and its offset, and
-the server takes a label once. So the same command run again, after an error, a
-crash or on another machine, loads what is missing and nothing twice, as long as
-the server remembers the labels (streaming_label_keep_max_second,
-label_num_threshold). Run it with the same --max_byte_per_task and the same
-format, separators and skip_lines, since they decide where chunks are cut. To load
-the same bytes once more, give another --label.
+The table remembers what it got of each file. So the same command run again, after an
+error or on another machine, loads only what is missing or was appended. A file that
+has changed otherwise is refused, unless --force is given. To load the same bytes once
+more, give another --label.
 
 Exit codes: 0 all is loaded; 1 nothing is loaded; 2 wrong usage; 4 some chunks are
 loaded and others are not.`
@@ -77,6 +74,7 @@ func loadCommand() *cobra.Command {
 	p.StringVar(&f.db, "db", "", "database; without it, the only one that has the table")
 	p.StringVar(&f.table, "table", "", "table; without it, the name of the file")
 	p.BoolVar(&f.create, "create", false, "make the table, and the database, from the files if they do not exist")
+	p.BoolVar(&f.force, "force", false, "load a file whole that has changed since it was loaded, or begins like another")
 	p.BoolVar(&f.dryRun, "dry-run", false, "show what is found, the statement for a missing table and the first rows; change nothing")
 	p.StringVar(&f.sniff.Encoding, "encoding", "", "of the files, such as windows-1252 or gbk, if it is not found")
 	p.StringVar(&f.sniff.Decimal, "decimal", "", "decimal mark, . or , where the numbers do not prove it")
@@ -102,7 +100,7 @@ func loadCommand() *cobra.Command {
 	p.BoolVar(&f.compress, "compress", false, "send bodies as LZ4")
 	p.IntVar(&f.timeout, "timeout", 36000, "bound of one request, and of the wait for an earlier one under the same label, in seconds")
 	p.Int64Var(&f.maxBytes, "max_byte_per_task", bulkload.DefaultChunkBytes, "a chunk ends at the first row that ends at so many bytes or more")
-	p.IntVar(&f.workers, "workers", 0, "chunks that are sent at a time; 0 is a number that fits the processors; 1 keeps the order of rows")
+	p.IntVar(&f.workers, "workers", 0, "chunks that are sent at a time; 0 is a number that fits the processors")
 	p.BoolVar(&f.checkUTF8, "check_utf8", true, "refuse chunks that are not UTF-8, before they are sent")
 	p.IntVar(&f.retries, "auto_retry_times", 8, "how often a chunk is sent again when nothing else helps")
 	p.IntVar(&f.retryInterval, "auto_retry_interval", 60, "longest pause before that, in seconds; the first is one second, each later one twice as long")
@@ -172,7 +170,7 @@ func runLoad(cmd *cobra.Command, f *loadFlags, args []string) (any, error) {
 // options checks the flags.
 func (f *loadFlags) options() (bulkload.Options, error) {
 	o := bulkload.Options{
-		Headers: map[string]string{}, Prefix: f.label, ChunkBytes: f.maxBytes, Workers: f.workers,
+		Headers: map[string]string{}, Prefix: f.label, Force: f.force, ChunkBytes: f.maxBytes, Workers: f.workers,
 		Compress: f.compress, CheckUTF8: f.checkUTF8, Timeout: time.Duration(f.timeout) * time.Second,
 		Retries: f.retries, RetryPause: time.Duration(f.retryInterval) * time.Second,
 	}

@@ -116,7 +116,7 @@ func (l *loadFiles) saveStream(ctx context.Context, s *bulkload.Source, why stri
 	if note := l.options.Note; note != nil {
 		note("reading " + s.Name + " to its end, " + why)
 	}
-	return s.Save(ctx, l.options.SpoolDir)
+	return s.Save(ctx)
 }
 
 // into is the plan of a source, without what the command adds to it.

@@ -29,18 +29,17 @@ as JSON with a line for each row. Older files come first. No node has to run. Pa
 .doubtful files of all backends at once: the copies that replicas keep are then written once.
 
 Standard error shows the command that loads the rows, with the headers that a Stream Load
-needs. In a UNIQUE KEY table, deletes and sequence values are hidden columns, and
---workers 1 keeps the rows in their order.
+needs. In a UNIQUE KEY table, deletes and sequence values are hidden columns.
 
 Of a damaged file it writes what is sound, says what is not, and ends with exit code 4.
 
 Load only rows of files that were quarantined, or whose backend was dropped: those of open
 ones are committed by their backend.`,
 		Example: `  dorisgo wal export /data/be/wal/tmp/10002_10003_….unknown > rows.csv
-  dorisgo load --db shop --table orders --workers 1 rows.csv
+  dorisgo load --db shop --table orders rows.csv
 
   dorisgo wal export -o json /data/be/wal/tmp/10002_10003_….unknown > rows.json
-  dorisgo load --db shop --table orders --workers 1 rows.json`,
+  dorisgo load --db shop --table orders rows.json`,
 	}
 	format := output.OneOf(c, "csv", "json")
 	c.RunE = func(cmd *cobra.Command, files []string) error {
@@ -89,7 +88,7 @@ func loadAdvice(columns []value.Column, asJSON bool) string {
 	if hidden != nil {
 		headers = append(headers, "hidden_columns: "+strings.Join(hidden, ","))
 	}
-	return "dorisgo load --db DB --table TABLE --workers 1 -H '" + strings.Join(headers, "' -H '") + "' FILE"
+	return "dorisgo load --db DB --table TABLE -H '" + strings.Join(headers, "' -H '") + "' FILE"
 }
 
 func exportWALs(w, notes io.Writer, fs vfs.FS, files []string, asJSON bool) error {

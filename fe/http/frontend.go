@@ -48,8 +48,8 @@ type Frontend interface {
 	// LoadLabel says how to send a load that may have been made before. An FE that cannot
 	// tell at present answers NotCurrent.
 	LoadLabel(ctx context.Context, db, table, label string) (reload.Advice, error)
-	// LoadLabels lists the finished loads whose labels have a prefix.
-	LoadLabels(ctx context.Context, db, table, prefix string) ([]reload.Finished, error)
+	// LoadedChunks lists the chunks of files that a table got under labels with a prefix.
+	LoadedChunks(ctx context.Context, db, table, prefix string) (*reload.History, error)
 
 	// WalSizes are the numbers of WAL files for each BE. An empty list asks for
 	// all BEs; an unknown BE is an error with the text

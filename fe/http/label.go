@@ -20,11 +20,11 @@ func (s *Server) loadLabel(w http.ResponseWriter, r *http.Request) {
 	ok(w, advice)
 }
 
-func (s *Server) loadLabels(w http.ResponseWriter, r *http.Request) {
-	list, err := s.o.Frontend.LoadLabels(r.Context(), r.PathValue("db"), r.PathValue("table"), r.URL.Query().Get("prefix"))
+func (s *Server) loadedChunks(w http.ResponseWriter, r *http.Request) {
+	history, err := s.o.Frontend.LoadedChunks(r.Context(), r.PathValue("db"), r.PathValue("table"), r.URL.Query().Get("prefix"))
 	if err != nil {
 		fail(w, err)
 		return
 	}
-	ok(w, list)
+	ok(w, history)
 }

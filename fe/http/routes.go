@@ -68,12 +68,7 @@ var paths = []path{
 		Example: "/api/db/dt/_load_label?label=L",
 		Answer:  `{"msg":"success","code":0,"data":{"label":"L-rh","state":"","where":""},"count":0}`,
 	}, (*Server).loadLabel, false},
-	{route.Doc{
-		Pattern: "GET /api/{db}/{table}/_load_labels",
-		Does:    "Lists the table's finished loads whose labels begin with `prefix` and are still remembered, oldest first. `rows` counts the loaded and the filtered rows.",
-		Example: "/api/db/dt/_load_labels?prefix=L",
-		Answer:  `{"msg":"success","code":0,"data":[{"label":"L","rows":2}],"count":0}`,
-	}, (*Server).loadLabels, false},
+	{route.Doc{Pattern: "GET /api/{db}/{table}/_loaded_chunks", Does: "Tells [`dorisgo load`](load.md#loading-again) which parts of files the table has. The reply is internal to that command, and may change."}, (*Server).loadedChunks, false},
 	{route.Doc{
 		Pattern: "GET /api/{db}/{table}/_schema",
 		Does:    "Returns the columns of a table. Types have Doris' internal names, such as `DATEV2`, or `DECIMAL64` with `precision` and `scale`.",

@@ -109,8 +109,8 @@ func (f *fakeFrontend) LoadLabel(_ context.Context, _, _, label string) (reload.
 	return reload.Advice{Label: label + "-rh"}, nil
 }
 
-func (f *fakeFrontend) LoadLabels(_ context.Context, _, _, prefix string) ([]reload.Finished, error) {
-	return []reload.Finished{{Label: prefix, Rows: 2}}, nil
+func (f *fakeFrontend) LoadedChunks(context.Context, string, string, string) (*reload.History, error) {
+	return &reload.History{}, nil
 }
 
 func (f *fakeFrontend) CheckDecommission(_ context.Context, want []HostPort) error {

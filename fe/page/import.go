@@ -146,8 +146,8 @@ type receipt struct {
 	ErrorURL string `json:"error_url,omitempty"`
 }
 
-// load stores the rows. The query has `create` if the user has agreed to a new table, and
-// `again` for rows that an earlier load has stored.
+// load stores the rows. The query has `create` if the user has agreed to a new table,
+// `again` for rows that an earlier load has stored, and `force` for a file that has changed since.
 func (u *upload) load(ctx context.Context) (any, error) {
 	c, err := u.newLoader()
 	if err != nil {
@@ -160,7 +160,7 @@ func (u *upload) load(ctx context.Context) (any, error) {
 	o := bulkload.Options{
 		Server: c, Table: u.db + "." + u.table, Headers: u.options.Headers, Prefix: bulkload.DefaultPrefix,
 		Prepare: func(context.Context, *bulkload.Source) (*bulkload.Reading, error) { return &r.plan.Reading, nil },
-		Workers: 1, CheckUTF8: true, Timeout: uploadTime, Retries: 2, RetryPause: 2 * time.Second,
+		Force:   u.query.Has("force"), Workers: 1, CheckUTF8: true, Timeout: uploadTime, Retries: 2, RetryPause: 2 * time.Second,
 	}
 	if u.query.Has("again") {
 		o.Prefix += "_" + rand.Text()
@@ -183,7 +183,7 @@ func (u *upload) load(ctx context.Context) (any, error) {
 	}
 	u.p.cfg.Logger.Info("file from the web page", "user", u.user, "remote", u.remote, "db", u.db, "table", u.table, "status", report.Status, "rows", report.LoadedRows)
 	done := &receipt{
-		Status: report.Status, Created: r.fresh != nil, Already: report.Chunks.AlreadyLoaded > 0, Unknown: report.Chunks.Unknown > 0,
+		Status: report.Status, Created: r.fresh != nil, Already: report.Chunks.AlreadyLoaded > 0 && report.Chunks.Loaded == 0, Unknown: report.Chunks.Unknown > 0,
 		Loaded: report.LoadedRows, Filtered: report.FilteredRows, Unselected: report.UnselectedRows, Unconverted: report.UnconvertedValues,
 		Millis: report.LoadTimeMs, ErrorURL: c.errorURL, Log: r.plan.IsTimedLog(),
 	}

@@ -200,6 +200,7 @@ func (u *upload) open(ctx context.Context) (*bulkload.Source, *sniff.File, error
 		return nil, nil, err
 	}
 	s := sources[0]
+	s.Upload = cmp.Or(u.query.Get("file"), "file")
 	f, err := sniff.Open(ctx, s, u.options)
 	if err != nil || s.Size >= 0 {
 		return s, f, err

@@ -107,20 +107,3 @@ func unsure(t *meta.Table, label string) error {
 	return doriserr.New(doriserr.Conflict, "these rows were loaded under label %s, and partitions of table %s were truncated or dropped since: "+
 		"it is not known which of the rows are left. Look at the table, and load what is missing under another label", label, t.Name)
 }
-
-// Finished is a load that has been committed. Rows counts those that it has loaded or filtered.
-type Finished struct {
-	Label string `json:"label"`
-	Rows  int64  `json:"rows"`
-}
-
-// List picks the finished loads into t from some transactions.
-func List(t *meta.Table, txns []*txn.Txn) []Finished {
-	list := []Finished{}
-	for _, x := range txns {
-		if x.TableID == t.ID && (x.State == txn.Committed || x.State == txn.Visible) {
-			list = append(list, Finished{x.Label, x.LoadedRows + x.FilteredRows})
-		}
-	}
-	return list
-}

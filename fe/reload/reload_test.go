@@ -2,6 +2,7 @@ package reload
 
 import (
 	"regexp"
+	"slices"
 	"testing"
 
 	"dorisgo/meta"
@@ -85,6 +86,31 @@ func TestAdvise(t *testing.T) {
 			if err == nil && a.State == "" && x.Label == a.Label && x.State != txn.Aborted {
 				t.Errorf("%s: label %s is taken", tt.name, a.Label)
 			}
+		}
+	}
+}
+
+func TestRecall(t *testing.T) {
+	txns := []*txn.Txn{
+		wrote(1, "p:file:a:4:", 10), wrote(2, "p:file:a:2:", 10), wrote(3, "p:file:a:3:", 10, 20), wrote(4, "p:file:a:4:-r1", 20),
+		with(wrote(5, "p:file:a:5:", 20), func(x *txn.Txn) { x.State = txn.Aborted }), wrote(6, "p:file:other", 20),
+	}
+	want := []Chunk{{Label: "p:file:a:4:", Kept: true}, {Label: "p:file:a:2:", Gone: true}, {Label: "p:file:a:3:"}}
+	if h := Recall(meta.Loads{Table: listed(11, 20), Txns: txns}); !slices.Equal(h.Chunks, want) || h.Ordered || h.Replaces {
+		t.Errorf("%+v", h)
+	}
+	eras := map[string]bool{}
+	for _, table := range []*meta.Table{{ID: 1}, {ID: 2}, {ID: 1, Emptied: 2}} {
+		eras[Recall(meta.Loads{Table: table}).Era] = true
+	}
+	if len(eras) != 3 {
+		t.Errorf("the eras are %v", eras)
+	}
+	keyed := with(listed(), func(t *meta.Table) { t.Keys, t.Columns[0].Key = meta.UniqueKeys, true })
+	for _, auto := range []bool{false, true} {
+		keyed.Columns[0].AutoIncrement = auto
+		if h := Recall(meta.Loads{Table: keyed}); !h.Ordered || h.Replaces == auto {
+			t.Errorf("automatic key %v: %+v", auto, h)
 		}
 	}
 }

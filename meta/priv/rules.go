@@ -203,7 +203,7 @@ var rules = []Rule{
 	{"FE PUT /api/{db}/{table}/_load", open, nil}, // refused to everybody
 	{"FE GET /api/{db}/get_load_state", within, []Privilege{Load}},
 	{"FE GET /api/{db}/{table}/_load_label", table, []Privilege{Load}},
-	{"FE GET /api/{db}/{table}/_load_labels", table, []Privilege{Load}},
+	{"FE GET /api/{db}/{table}/_loaded_chunks", table, []Privilege{Load}},
 	{"FE POST /api/{db}/{table}/_query_plan", table, []Privilege{Select}},
 	{"FE GET /api/{db}/{table}/_schema", table, []Privilege{Select, Load}},
 	{"FE GET /api/internal/{db}/{table}/_schema", table, []Privilege{Select, Load}},

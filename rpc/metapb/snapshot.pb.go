@@ -55,6 +55,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Resource
 	//	*SnapshotRecord_StoragePolicy
 	//	*SnapshotRecord_DroppedResource
+	//	*SnapshotRecord_Chunk
 	Body          isSnapshotRecord_Body `protobuf_oneof:"body"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -340,6 +341,15 @@ func (x *SnapshotRecord) GetDroppedResource() *Resource {
 	return nil
 }
 
+func (x *SnapshotRecord) GetChunk() *Txn {
+	if x != nil {
+		if x, ok := x.Body.(*SnapshotRecord_Chunk); ok {
+			return x.Chunk
+		}
+	}
+	return nil
+}
+
 type isSnapshotRecord_Body interface {
 	isSnapshotRecord_Body()
 }
@@ -453,6 +463,11 @@ type SnapshotRecord_DroppedResource struct {
 	DroppedResource *Resource `protobuf:"bytes,252,opt,name=dropped_resource,json=droppedResource,proto3,oneof"`
 }
 
+type SnapshotRecord_Chunk struct {
+	// A chunk of a file that a table has, from feature level 8 on.
+	Chunk *Txn `protobuf:"bytes,270,opt,name=chunk,proto3,oneof"`
+}
+
 func (*SnapshotRecord_Head) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_Database) isSnapshotRecord_Body() {}
@@ -506,6 +521,8 @@ func (*SnapshotRecord_Resource) isSnapshotRecord_Body() {}
 func (*SnapshotRecord_StoragePolicy) isSnapshotRecord_Body() {}
 
 func (*SnapshotRecord_DroppedResource) isSnapshotRecord_Body() {}
+
+func (*SnapshotRecord_Chunk) isSnapshotRecord_Body() {}
 
 // NamedLocks are the locks of GET_LOCK.
 type NamedLocks struct {
@@ -1549,7 +1566,7 @@ var File_metapb_snapshot_proto protoreflect.FileDescriptor
 
 const file_metapb_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/command.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\x8a\f\n" +
+	"\x15metapb/snapshot.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/command.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xb8\f\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x04head\x18\x01 \x01(\v2\x1c.dorisgo.metapb.SnapshotHeadH\x00R\x04head\x126\n" +
 	"\bdatabase\x18\x02 \x01(\v2\x18.dorisgo.metapb.DatabaseH\x00R\bdatabase\x12-\n" +
@@ -1583,7 +1600,8 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\x10forgotten_before\x18\xd3\x01 \x01(\x03H\x00R\x0fforgottenBefore\x127\n" +
 	"\bresource\x18\xfa\x01 \x01(\v2\x18.dorisgo.metapb.ResourceH\x00R\bresource\x12G\n" +
 	"\x0estorage_policy\x18\xfb\x01 \x01(\v2\x1d.dorisgo.metapb.StoragePolicyH\x00R\rstoragePolicy\x12F\n" +
-	"\x10dropped_resource\x18\xfc\x01 \x01(\v2\x18.dorisgo.metapb.ResourceH\x00R\x0fdroppedResourceB\x06\n" +
+	"\x10dropped_resource\x18\xfc\x01 \x01(\v2\x18.dorisgo.metapb.ResourceH\x00R\x0fdroppedResource\x12,\n" +
+	"\x05chunk\x18\x8e\x02 \x01(\v2\x13.dorisgo.metapb.TxnH\x00R\x05chunkB\x06\n" +
 	"\x04body\"x\n" +
 	"\n" +
 	"NamedLocks\x127\n" +
@@ -1749,19 +1767,20 @@ var file_metapb_snapshot_proto_depIdxs = []int32{
 	27, // 23: dorisgo.metapb.SnapshotRecord.resource:type_name -> dorisgo.metapb.Resource
 	28, // 24: dorisgo.metapb.SnapshotRecord.storage_policy:type_name -> dorisgo.metapb.StoragePolicy
 	27, // 25: dorisgo.metapb.SnapshotRecord.dropped_resource:type_name -> dorisgo.metapb.Resource
-	29, // 26: dorisgo.metapb.NamedLocks.requests:type_name -> dorisgo.metapb.LockRequest
-	2,  // 27: dorisgo.metapb.NamedLocks.leases:type_name -> dorisgo.metapb.LockLease
-	5,  // 28: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
-	4,  // 29: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
-	30, // 30: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
-	7,  // 31: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
-	11, // 32: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
-	12, // 33: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
-	34, // [34:34] is the sub-list for method output_type
-	34, // [34:34] is the sub-list for method input_type
-	34, // [34:34] is the sub-list for extension type_name
-	34, // [34:34] is the sub-list for extension extendee
-	0,  // [0:34] is the sub-list for field type_name
+	22, // 26: dorisgo.metapb.SnapshotRecord.chunk:type_name -> dorisgo.metapb.Txn
+	29, // 27: dorisgo.metapb.NamedLocks.requests:type_name -> dorisgo.metapb.LockRequest
+	2,  // 28: dorisgo.metapb.NamedLocks.leases:type_name -> dorisgo.metapb.LockLease
+	5,  // 29: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
+	4,  // 30: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
+	30, // 31: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
+	7,  // 32: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
+	11, // 33: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
+	12, // 34: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
+	35, // [35:35] is the sub-list for method output_type
+	35, // [35:35] is the sub-list for method input_type
+	35, // [35:35] is the sub-list for extension type_name
+	35, // [35:35] is the sub-list for extension extendee
+	0,  // [0:35] is the sub-list for field type_name
 }
 
 func init() { file_metapb_snapshot_proto_init() }
@@ -1803,6 +1822,7 @@ func file_metapb_snapshot_proto_init() {
 		(*SnapshotRecord_Resource)(nil),
 		(*SnapshotRecord_StoragePolicy)(nil),
 		(*SnapshotRecord_DroppedResource)(nil),
+		(*SnapshotRecord_Chunk)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -93,6 +93,14 @@ func TestFilesWithFlaws(t *testing.T) {
 	b.see("First error rows.*Lima")
 	b.choose("Close")
 
+	b.drop("stock.csv", delivery)
+	b.see("Column amount cannot hold")
+	b.choose("Load into this table")
+	b.see("Nothing was loaded.* begins with rows that were loaded under another name")
+	b.choose("Add all its rows anyway")
+	b.choose("Load the good rows")
+	b.see("Rows loaded 1 Rows filtered out 2")
+
 	c.exec("DELETE FROM shop.stock WHERE id > 0")
 	b.drop("stock.csv", delivery)
 	b.see("Column amount cannot hold")

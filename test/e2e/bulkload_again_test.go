@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"net/url"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -86,6 +87,64 @@ func TestLoadCommandMakesTheTable(t *testing.T) {
 		connect(t, a.address("db")).run("ALTER TABLE people " + alter)
 		if code, out, told := tool(t, text, later...); code != 0 {
 			t.Errorf("%q after the ALTER: exit code %d\n%s%s", text, code, out, told)
+		}
+	}
+}
+
+// TestEachLineIsLoadedOnce: the command and the page take turns with files that change, and no label is left of earlier loads.
+func TestEachLineIsLoadedOnce(t *testing.T) {
+	t.Parallel()
+	a := startAlone(t, noFaults)
+	s, root, dir := connect(t, a.address("")), visit(t, a.feHTTP, "root"), t.TempDir()
+	s.run("CREATE DATABASE db")
+	s.run("CREATE TABLE db.doors (id INT, v STRING) UNIQUE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 1")
+	s.run("CREATE TABLE db.days (id INT, v STRING) PARTITION BY LIST(id) (PARTITION a VALUES IN (1), PARTITION b VALUES IN (2, 3)) DISTRIBUTED BY HASH(id) BUCKETS 1")
+	const first, second = "2025-01-01 10:00:01 INFO up\n", "2025-01-01 10:00:02 ERROR down\n"
+	for _, tt := range []struct {
+		// how are more flags, or more of the page's query if they begin with &.
+		before, file, text, how string
+		said, rows              string
+	}{
+		{"", "Köln 1.csv", "id,v\n1,a\n", "", "Success", "a"},
+		{"", "Köln 1.csv", "id,v\n1,a\n2,b\n", "&", `"already":false`, "a b"},
+		{"", "Köln 1.csv", "id,v\n1,a\n2,b\n", "&", `"already":true`, "a b"},
+		{"", "Köln 1.csv", "id,v\n1,a\n2,b\n3,c\n", "", "Success", "a b c"},
+		{"", "Köln 1.csv", "id,v\n1,x\n", "", "--force", "a b c"},
+		{"", "Köln 1.csv", "id,v\n1,x\n", "&", "--force", "a b c"},
+		{"", "Köln 1.csv", "id,v\n1,x\n", "&force", "Success", "a b c x"},
+		{"", "Köln 1.csv", "id,v\n1,y\n", "--force", "Success", "a b c x y"},
+		{"TRUNCATE TABLE db.t", "Köln 1.csv", "id,v\n1,y\n2,z\n", "", "Success", "y z"},
+		{"DROP TABLE db.t", "Köln 1.csv", "id,v\n1,y\n2,z\n", "", "Success", "y z"},
+		{"", "Köln 1.csv", "id,v\n1,y\n2,z\n2.5,w\n", "", "DECIMAL(38,18)", "y z"},
+		{"ALTER TABLE db.t MODIFY COLUMN id DECIMAL(38,18) COMMENT ''", "Köln 1.csv", "id,v\n1,y\n2,z\n2.5,w\n", "", "Success", "w y z"},
+		{"", "days", "id,v\n1,a\n2,b\n", "", "Success", "a b"},
+		{"TRUNCATE TABLE db.days PARTITION (a)", "days", "id,v\n1,a\n2,b\n3,c\n", "", "Success", "a b c"},
+		{"", "days", "id,v\n1,a\n2,b\n3,c\n", "", "Success", "a b c"},
+		{"", "doors", "id,v\n1,open\n", "", "Success", "open"},
+		{"", "doors", "id,v\n1,closed\n", "", "Success", "closed"},
+		{"", "doors", "id,v\n1,open\n2,ajar\n", "", "Success", "ajar open"},
+		{"", "app.log", first + second, "-Hformat:log", "Success", "1 2"},
+		{"", "app.log", first + second + "\tat a.b\n", "&", "Success", "1 2 2"},
+	} {
+		table, column := tt.file, "v"
+		if strings.HasSuffix(tt.file, ".csv") {
+			table = "t"
+		} else if strings.HasSuffix(tt.file, ".log") {
+			table, column = "app", "second(time)"
+		}
+		if s.run("CLEAN LABEL FROM db"); tt.before != "" {
+			s.run(tt.before)
+		}
+		var said string
+		if strings.HasPrefix(tt.how, "&") {
+			said = root.post("import?db=db&table="+table+"&file="+url.QueryEscape(tt.file)+tt.how, strings.NewReader(tt.text))
+		} else {
+			path := filepath.Join(dir, tt.file)
+			writeFile(t, path, []byte(tt.text))
+			_, said, _ = tool(t, "", append(strings.Fields("load --db db --create --url "+root.url+" --table "+table+" "+tt.how), path)...)
+		}
+		if got := fmt.Sprint(s.run("SELECT " + column + " FROM db." + table + " ORDER BY 1")); strings.NewReplacer("[", "", "]", "").Replace(got) != tt.rows || !strings.Contains(said, tt.said) {
+			t.Fatalf("%+v: rows %s after\n%s", tt, got, said)
 		}
 	}
 }

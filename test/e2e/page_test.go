@@ -87,8 +87,10 @@ func TestPageLoadsAsTheCommandDoes(t *testing.T) {
 		if strings.Contains(name, "log") {
 			args = append(args, "-H", "format: log")
 		}
-		if code, out, told := tool(t, "", args...); code != 0 {
-			t.Fatal(name, out, told)
+		for range 2 { // a table that was made for a file takes that file, once
+			if code, out, told := tool(t, "", args...); code != 0 {
+				t.Fatal(name, out, told)
+			}
 		}
 		query := "?db=page&file=" + url.QueryEscape(name)
 		if got := root.post("preview"+query, strings.NewReader(content)); !strings.Contains(got, `"rows":[[`) {
@@ -146,14 +148,15 @@ func TestPageGuardsUploads(t *testing.T) {
 		{loader, into, good, `"Success","created":false,"already":false.*"loaded":1,`},
 		{loader, into, good, `"Success".*"already":true.*"loaded":0,`},
 		{loader, into + "&again", good, `"already":false.*"loaded":1,`},
-		{loader, into, bad, `"Failed".*"loaded":0,.*many.*"error_url":"http`},
-		{loader, into, bad + strings.Repeat("4,4\n", 1<<20), `"Failed".*"unknown":false.*many`},
-		{loader, into + "&header=max_filter_ratio:1&header=strict_mode:false", bad, `"loaded":1,"filtered":1,"unselected":0,"unconverted":1,.*many`},
+		{loader, into, bad, `"Failed".*has changed since`},
+		{loader, into + "&force", bad, `"Failed".*"loaded":0,.*many.*"error_url":"http`},
+		{loader, into + "&file=long", bad + strings.Repeat("4,4\n", 1<<20), `"Failed".*"unknown":false.*many`},
+		{loader, into + "&file=bad&header=max_filter_ratio:1&header=strict_mode:false", bad, `"loaded":1,"filtered":1,"unselected":0,"unconverted":1,.*many`},
 		{root, into + "&create", good, "^400 table d.t exists already"},
 		{root, "import?db=d&table=none", good, "^400 there is no table d.none"},
 		{root, "import?db=d&create&table=" + url.QueryEscape("x` (a INT); DROP TABLE `d`.`t"), good, "^400 cannot create .*begins with a letter"},
 		{root, into + "&header=two_phase_commit:true", good, "^400 .*not a header that the page takes"},
-		{root, into + "&header=where:(", "id,n\n5,5\n", `"Failed".*"unknown":false`},
+		{root, into + "&file=five&header=where:(", "id,n\n5,5\n", `"Failed".*"unknown":false`},
 		{root, "preview?db=d&file=../../cut.parquet", "PAR1\x15", `^400 cannot read \.\./\.\./cut.parquet as Parquet`},
 		{root, "preview?db=d&file=large.csv", gzipped(strings.Repeat("1,2\n", 1<<18), 101), "up to 100 MB"},
 		{root, "preview?db=d&file=cut.csv", gzipped(good, 1)[:20], "^400 .*cut.csv"},

@@ -42,9 +42,10 @@ func TestLoadCommandKeepsValues(t *testing.T) {
 	const head = "price,day\n"
 	load("week", text("monday.csv", head+"3.5,2025-10-01\n"), "", "", "price", "[[3.5000]]")
 	load("week", text("tuesday.csv", head+"19.99,2025-10-02\n"), "", "", "price", "[[3.5000] [19.9900]]")
-	load("week", text("monday.csv", head+"3.5,2025-10-01\n4,2025-10-01\n"), "", "has grown", "price", "[[3.5000] [4.0000] [19.9900]]")
-	load("week", at("monday.csv"), "", "has grown", "count(*)", "[[3]]")
-	load("week", text("more.json", `{"price":1,"day":null,"city":"Ulm"}`), "", "the table has no column city", "count(*)", "[[4]]")
+	load("week", text("monday.csv", head+"3.5,2025-10-01\n4,2025-10-01\n"), "", "", "price", "[[3.5000] [4.0000] [19.9900]]")
+	load("week", at("monday.csv"), "", "", "count(*)", "[[3]]")
+	s.run("CREATE TABLE db.chosen (price INT, day DATE)")
+	load("chosen", text("more.json", `{"price":1,"day":null,"city":"Ulm"}`), "", "the table has no column city", "count(*)", "[[1]]")
 
 	long := "level,note\n" + strings.Repeat("2.5,"+strings.Repeat("x", 1000)+"\n", 1100) + "1.23456789,x\n"
 	load("piped", "-", long, "", "min(level)", "[[1.2345678900]]")

@@ -65,7 +65,7 @@ func TestExportedDeletes(t *testing.T) {
 			}
 			dir := t.TempDir()
 			writeFile(t, filepath.Join(dir, "rows."+format), []byte(export))
-			for way, command := range map[string]string{"shown": shown, "help": "dorisgo load --db DB --table TABLE --workers 1 FILE"} {
+			for way, command := range map[string]string{"shown": shown, "help": "dorisgo load --db DB --table TABLE FILE"} {
 				table := create(way + format)
 				command = strings.NewReplacer("DB", "db", "TABLE", table, "FILE", fmt.Sprintf("--url 127.0.0.1:%d rows.%s", a.feHTTP, format)).Replace(command)
 				if out := shell(t, dir, command); rows(table) != rows(want) {

@@ -171,8 +171,8 @@ async function editStatement() {
   }
 }
 
-/** @param {boolean} again loads rows that the table has from an earlier load */
-async function load(again) {
+/** @param {'again' | 'force'} [repeat] loads a file that was loaded before: the same one, or one that has changed */
+async function load(repeat) {
   if (!file || loading) return;
   const signal = begin(), names = {db: db.value.trim(), table: table.value.trim() || table.placeholder};
   setLoading(true);
@@ -180,13 +180,14 @@ async function load(again) {
   try {
     // Enter may come before the refresh that follows typing.
     if (described !== typedNames()) exists = !!(await describe({db: names.db, table: table.value.trim(), file: file.name}, signal)).columns;
-    const r = await send('import', file, [...exists ? [] : [['create', '']], ...again ? [['again', '']] : []]);
+    const r = await send('import', file, [...exists ? [] : [['create', '']], ...repeat ? [[repeat, '']] : []]);
     exists = true;
     answer.replaceChildren(receipt(r, names, {
-      again: () => load(true),
+      again: () => load('again'),
+      force: () => load('force'),
       skip() {
         skip.checked = true;
-        load(again);
+        load(repeat);
       },
     }));
     form.hidden = r.status === 'Success' && !r.already;
@@ -209,7 +210,7 @@ export function listen() {
   picker.onchange = () => choose(picker.files);
   form.onsubmit = e => {
     e.preventDefault();
-    load(false);
+    load();
   };
   form.oninput = () => {
     proposeTables();

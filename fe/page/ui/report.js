@@ -13,7 +13,7 @@ const optionNames = {'--encoding': 'Encoding', '--decimal': 'Decimal mark', '--d
  * @param {string} text
  */
 const worded = text => plain(text)
-  .replace(/^\[[A-Z_]+\]|: give another --label.*|; --check_utf8[^)]*/g, '')
+  .replace(/^\[[A-Z_]+\]|: give another --label.*| --force loads .*|; --check_utf8[^)]*/g, '')
   .replace('the statement of --dry-run', '“Edit CREATE TABLE”')
   .replace(/-H 'max_filter_ratio: 0.1' loads the good rows if at most a tenth are bad/, '--skip loads the good rows')
   .replace(/^(?!dorisgo)[a-z]+ /gm, word => word[0].toUpperCase() + word.slice(1))
@@ -47,7 +47,7 @@ export function preview(p, existing, edit) {
 /**
  * @param {import('./requests.js').Receipt} r
  * @param {{db: string, table: string}} names
- * @param {{again: () => void, skip: () => void}} retry
+ * @param {{again: () => void, force: () => void, skip: () => void}} retry
  */
 export function receipt(r, {db, table}, retry) {
   const name = `${db}.${table}`;
@@ -57,7 +57,8 @@ export function receipt(r, {db, table}, retry) {
   const card = (tone, title, note, ...body) => h('section.card.receipt', {role: 'status'}, h('header', h(`h2.dot.${tone}`, title), h('small', note)), body);
   if (r.status !== 'Success') {
     const title = r.unknown ? 'The rows may be loaded: loading the file again adds none twice' : r.loaded ? `Only ${counted(r.loaded, 'row')} loaded` : 'Nothing was loaded';
-    const cures = badRows ? [badRows, button('', 'Load the good rows', retry.skip)] : r.failure?.includes('--label') && again;
+    const cures = badRows ? [badRows, button('', 'Load the good rows', retry.skip)]
+      : r.failure?.includes('--force') ? button('', 'Add all its rows anyway', retry.force) : r.failure?.includes('--label') && again;
     return card('bad', title, r.created && `Table ${name} was created`, trouble(r.failure ?? ''), warnings(r.warnings), cures && h('div.tools', cures));
   }
   const next = [
