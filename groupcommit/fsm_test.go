@@ -297,7 +297,7 @@ func (s *sink) TakeOver(ctx context.Context, r TakeOverRequest) (Txn, State, err
 		if x == nil {
 			return Txn{}, nil // StateUnknown
 		}
-		c := &meta.TakeOver{TxnID: x.ID, BackendID: s.id, BootEpoch: s.incarnation, Attempt: true, Spoiled: x.Witnessed() && r.Copy != CopySound && r.Copy != CopyEmpty}
+		c := &meta.TakeOver{TxnID: x.ID, BackendID: s.id, BootEpoch: s.incarnation, Attempt: true, Spoiled: r.Copy == CopySpoiled || x.Witnessed() && r.Copy == CopySingle}
 		if err := s.state.MayTakeOver(c, r.Waited); err != nil {
 			return Txn{}, err
 		}

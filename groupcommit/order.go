@@ -28,6 +28,7 @@ func (m *Manager) SealThrough(tableID, txnID int64) {
 	defer t.abortStrays()
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.hurry(txnID)
 	for q := range t.queues() {
 		if q.async && q.txn.ID <= txnID {
 			q.seal(SealOrder)

@@ -19,6 +19,7 @@ func TestAReplayFollowsSoonAfterItsCauseHasGone(t *testing.T) {
 		within time.Duration
 	}{
 		"a clone has ended":    {doriserr.FewReplicas, func(*node) {}, fewReplicasPause},
+		"an UPDATE waits":      {doriserr.SchemaChanged, func(n *node) { n.SealThrough(1, 100) }, wantedPause},
 		"a session waits":      {doriserr.SchemaChanged, func(n *node) { n.Want(1, 100) }, wantedPause},
 		"a reader of all asks": {doriserr.SchemaChanged, func(n *node) { n.Flush(context.Background(), 1, 100) }, wantedPause},
 	} {
@@ -73,6 +74,11 @@ func TestAWALThatIsHarmedWhileItWaits(t *testing.T) {
 			time.Sleep(time.Minute)
 			if reported, left := n.Counters().Quarantined.Load(), waiting.groups(); reported != 1 || left != 0 {
 				t.Errorf("%s: %d files are reported, and %d groups still wait", name, reported, left)
+			}
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			if lost := f.state.Txn(1).Group.Lost; !lost && len(content) == 0 {
+				t.Errorf("%s: the group is not LOST", name)
 			}
 		})
 	}

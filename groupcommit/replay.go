@@ -63,7 +63,7 @@ type parked struct {
 const lateReplicaPause = time.Second
 
 // A replay that fails for lack of a majority pauses for at most fewReplicasPause, since nothing tells it when a clone
-// ends. While a reader waits, any replay is tried every wantedPause.
+// ends. While a statement waits, any replay is tried every wantedPause.
 const (
 	fewReplicasPause = 10 * time.Second
 	wantedPause      = time.Second
@@ -141,7 +141,7 @@ func (t *table) retry() {
 	t.wakeReplay()
 }
 
-// hurry shortens the pauses of the groups up to a transaction id, for which a reader waits. t.mu is held.
+// hurry shortens the pauses of the groups up to a transaction id, for which a statement waits. t.mu is held.
 func (t *table) hurry(txnID int64) {
 	for _, p := range t.parked {
 		if soon := p.tried.Add(wantedPause); p.txnID.Load() <= txnID && p.state == unclaimed && soon.Before(p.due) {

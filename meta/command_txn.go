@@ -368,7 +368,7 @@ type TakeOver struct {
 	// Attempt raises the owner epoch each time. Logs of older builds raise it once
 	// for each incarnation of the BE.
 	Attempt bool
-	// Spoiled says that the BE's copy of a witnessed group may lack acknowledged rows.
+	// Spoiled is that of txn.TakeOver. For a group without a witness it needs LostWALLevel.
 	Spoiled bool
 	WallMs  int64
 }

@@ -49,13 +49,14 @@ func (s *Server) TakeOver(ctx context.Context, r *fepb.TakeOverRequest) (*fepb.T
 func (s *Server) takeOver(ctx context.Context, t *txn.Txn, r *fepb.TakeOverRequest) (*txn.Txn, error) {
 	// A file of which the backend cannot tell that it has a witness lacks its header.
 	spoiled := t.Witnessed() && r.Copy != fepb.WalCopy_WAL_SOUND && r.Copy != fepb.WalCopy_WAL_EMPTY
-	c := &meta.TakeOver{TxnID: t.ID, BackendID: r.BackendId, BootEpoch: r.BootEpoch, Attempt: true, Spoiled: spoiled}
+	c := &meta.TakeOver{TxnID: t.ID, BackendID: r.BackendId, BootEpoch: r.BootEpoch, Attempt: true}
 	waited := time.Duration(r.WaitedMs) * time.Millisecond
 	if !r.Torn && mayBeUnable(s.cfg.Router.Pinged(), t.Owner.BackendID, r.BackendId, waited) {
 		waited = meta.HolderPatience
 	}
 	var err error
 	s.node.View(func(st *meta.State) {
+		c.Spoiled = spoiled || r.Copy == fepb.WalCopy_WAL_SPOILED && st.FeatureLevel() >= meta.LostWALLevel
 		if err = st.MayTakeOver(c, waited); r.Torn && !spoiled && waited < meta.HolderPatience {
 			c, err = cmp.Or(forWitness(st, t.ID, r.BackendId), c), cmp.Or(err, awaitOrigin(st, t.ID, r.BackendId))
 		}

@@ -310,7 +310,7 @@ func (b *balancer) plan(x *piece, i int, from, to int64) {
 	b.out.Adds = append(b.out.Adds, Add{tablet.ID, to})
 	b.moved[tablet.ID], b.leaving[tablet.ID] = true, from
 	b.moving++
-	b.incoming[to] += b.sizeOf(tablet)
+	b.expect(tablet, to)
 	for _, s := range []scale{b.bytes, b.number} {
 		s.load[from] -= s.of(x, i)
 		s.load[to] += s.of(x, i)

@@ -52,14 +52,16 @@ func TestASmallDiskStopsAtTheWatermark(t *testing.T) {
 		if leaves {
 			s.do(&meta.DecommissionBackend{ID: s.backends()[0]})
 		}
-		for range 60 {
-			used := int64(0) // a heartbeat shows only finished clones
+		for second := range 120 {
+			used := int64(0) // a heartbeat shows only finished clones, and those late
 			for _, tablet := range s.partitions()[0].Tablets {
 				if slices.ContainsFunc(tablet.Replicas, func(r meta.Replica) bool { return r.BackendID == small && !r.Cloning }) {
 					used += size
 				}
 			}
-			s.in.Beats = map[int64]reports.Beat{small: {AvailBytes: 4*size - used, TotalBytes: 4 * size}}
+			if second%5 == 0 {
+				s.in.Beats = map[int64]reports.Beat{small: {AvailBytes: 4*size - used, TotalBytes: 4 * size}}
+			}
 			s.in.NowMs += 1000
 			s.step(s.in)
 		}

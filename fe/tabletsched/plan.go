@@ -134,7 +134,7 @@ type planner struct {
 	sited bool
 	// to and from count the clones of each backend; to includes those that are about to start.
 	to, from map[int64]int
-	// incoming are the bytes of the new replicas of each backend, planned or unfinished, which its heartbeats do not show yet.
+	// incoming are the bytes of the new replicas of each backend, which its heartbeats may not show yet.
 	incoming map[int64]int64
 	// unhealthy has the tablets that lack a complete replica.
 	unhealthy map[int64]bool
@@ -168,6 +168,7 @@ func makePlan(s *meta.State, in *Input) *planner {
 	p.alone, p.writers, p.unhealthy, p.incoming = map[int64]bool{}, map[int64]bool{}, map[int64]bool{}, map[int64]int64{}
 	p.leaving, p.least = map[int64]int64{}, map[int]placement.Crowding{}
 	p.recall()
+	p.recallArrivals()
 	p.sited, in.OutageSeen = s.HasSites(), outages(s, in)
 	maps.Copy(p.writers, in.Writers)
 	for _, t := range s.UndecidedTxns() {
@@ -232,7 +233,7 @@ func (p *planner) addTasks(tasks []*task, t *meta.Table, found *survey, moves bo
 		tasks = append(tasks, p.newTask(t, found.part, tablet, moves))
 		for _, r := range tablet.Replicas {
 			if r.Cloning {
-				p.incoming[r.BackendID] += p.sizeOf(tablet)
+				p.expect(tablet, r.BackendID)
 			}
 		}
 	}
@@ -345,36 +346,9 @@ func (p *planner) addOn(tablet *meta.Tablet, b int64) bool {
 	}
 	p.out.Adds = append(p.out.Adds, Add{tablet.ID, b})
 	p.count[b] += p.weight(tablet)
-	p.incoming[b] += p.sizeOf(tablet)
+	p.expect(tablet, b)
 	p.to[b]++
 	return true
-}
-
-// takes reports whether a backend can take one more replica of a tablet.
-func (p *planner) takes(b *meta.Backend, tablet *meta.Tablet) bool {
-	return p.hasRoom(b, p.sizeOf(tablet)) && !slices.ContainsFunc(tablet.Replicas, func(r meta.Replica) bool { return r.BackendID == b.ID })
-}
-
-// hasRoom reports whether a backend is fit for new replicas, and stays below the watermark with some more bytes.
-func (p *planner) hasRoom(b *meta.Backend, bytes int64) bool {
-	if b == nil || !b.InService() || p.in.Suspects.Broken(b.ID) {
-		return false
-	}
-	beat := p.in.Beats[b.ID]
-	beat.AvailBytes -= p.incoming[b.ID] + bytes
-	return !beat.Full(p.in.Limits.HighWatermark)
-}
-
-// sizeOf is what a clone of a tablet takes, as far as its replicas have reported.
-func (p *planner) sizeOf(tablet *meta.Tablet) (bytes int64) {
-	if p.in.Report == nil {
-		return 0
-	}
-	for _, r := range tablet.Replicas {
-		report, _ := p.in.Report(r.BackendID, tablet.ID, r.ID)
-		bytes = max(bytes, report.GetBytes())
-	}
-	return bytes
 }
 
 // target is the backend that could have a replica of the tablet with the least crowding,

@@ -27,6 +27,8 @@ type Memory struct {
 	period   int64
 	// leaving has the backend that each moving tablet is to leave.
 	leaving map[int64]int64
+	// arrivals are the recent new replicas.
+	arrivals map[Add]arrival
 	// unsized says that the last plan lacked the size of some tablet, as plans have since unsizedMs.
 	unsized   bool
 	unsizedMs int64

@@ -13,7 +13,8 @@ type TakeOver struct {
 	BootEpoch uint64
 	// Attempt raises the owner epoch each time, and not just once for each incarnation.
 	Attempt bool
-	// Spoiled says that the backend's copy of a witnessed group may lack acknowledged rows.
+	// Spoiled says that the backend's copy of a witnessed group may lack acknowledged rows, or that
+	// the only copy of another group has none left.
 	Spoiled bool
 	WallMs  int64
 }
@@ -37,6 +38,8 @@ func (b *Book) TakeOver(r *TakeOver) (*Txn, error) {
 		return t, notAHolder(t, r.BackendID)
 	case t.State != Prepare || t.Owner.BootEpoch == r.BootEpoch && !r.Attempt:
 		return t, nil
+	case r.Spoiled && !t.Group.Lost:
+		t = b.setGroup(t, func(g *GroupRecord) { g.Lost, g.LostMs = true, r.WallMs })
 	}
 	return b.own(t, r), nil
 }
