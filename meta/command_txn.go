@@ -43,7 +43,7 @@ var txnCommands = []*commandType{
 				PrecommitTimeoutMs: c.PrecommitTimeoutMs, Lost: c.Lost, Bases: each(c.Bases, baseToPB),
 				CopiedShadow: c.Copied.ShadowID, CopiedTablet: c.Copied.TabletID, CopiedMore: c.Copied.More,
 				Tokens: c.Claim.Tokens, Derived: c.Claim.Derived, Repeats: c.Claim.Repeats, Holders: c.Claim.Holders,
-				Small: c.Small, Name: namingToPB(c.Name), Next: idToPB(c.Next), Draft: draftToPB(c.Draft), Partial: c.Partial,
+				Small: c.Small, Name: namingToPB(c.Name), Next: idToPB(c.Next), Draft: draftToPB(c.Draft), Partial: c.Partial, LogsFull: c.LogsFull,
 			}
 			if c.Progress != nil {
 				p.Progress = progressToPB(c.Progress)
@@ -57,7 +57,7 @@ var txnCommands = []*commandType{
 				PrecommitTimeoutMs: p.PrecommitTimeoutMs, Lost: p.Lost, Bases: each(p.Bases, baseFromPB),
 				Copied: Copied{p.CopiedShadow, p.CopiedTablet, p.CopiedMore},
 				Claim:  txn.Claim{Tokens: p.Tokens, Derived: p.Derived, Repeats: p.Repeats, Holders: p.Holders},
-				Small:  p.Small, Name: namingFromPB(p.Name), Next: idFromPB(p.Next), Draft: draftFromPB(p.Draft), Partial: p.Partial,
+				Small:  p.Small, Name: namingFromPB(p.Name), Next: idFromPB(p.Next), Draft: draftFromPB(p.Draft), Partial: p.Partial, LogsFull: p.LogsFull,
 			}
 			if p.Progress != nil {
 				c.Progress = progressFromPB(p.Progress)
@@ -209,12 +209,33 @@ type CommitTxn struct {
 	Draft *txn.Draft
 	// Partial is that of txn.Commit, from PartialLevel on.
 	Partial bool
+	// LogsFull says that the publish logs have twice the memory that the leader allows them. It needs FullLogsLevel.
+	LogsFull bool
+}
+
+// checkLogs refuses a commit that would make a publish log longer which nothing can shorten.
+func (c *CommitTxn) checkLogs(s *State) error {
+	if t := s.book.Get(c.TxnID); c.Draft == nil && (t == nil || t.State != txn.Prepare) {
+		return nil
+	}
+	for _, p := range c.Partitions {
+		if backend := s.book.HeldUpBy(p.PartitionID, s.IsAlive, placement{s}); backend != 0 {
+			return doriserr.New(doriserr.FewReplicas, "backend %d is down with the only replica of some of the table's tablets, "+
+				"and the frontends have no memory left for the commits that it misses: start that backend, or drop it", backend)
+		}
+	}
+	return nil
 }
 
 func (c *CommitTxn) apply(s *State) (Result, error) {
 	if c.Owner.BackendID != 0 {
 		if err := s.checkBoot(c.Owner.BackendID, c.Owner.BootEpoch); err != nil {
 			return Result{Txn: s.book.Get(c.TxnID)}, err
+		}
+	}
+	if c.LogsFull {
+		if err := c.checkLogs(s); err != nil {
+			return txnResult(s.book.Get(c.TxnID)), err
 		}
 	}
 	if c.Draft != nil {

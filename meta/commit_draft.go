@@ -12,6 +12,9 @@ const DraftLevel = 5
 // a draft. An older backend would store such a member as whole rows.
 const PartialLevel = 7
 
+// BarrierLevel is the feature level from which a draft may have a Barrier.
+const BarrierLevel = 8
+
 // commitDraft begins and commits the transaction of a draft. A refusal leaves no trace, so the error has no transaction.
 func (s *State) commitDraft(c *CommitTxn) (Result, error) {
 	d := c.Draft

@@ -105,11 +105,15 @@ import (
 //   - a transaction may have DELETEs by predicate, in the same version as its rows;
 //   - a commit may have derived tokens, and a label outlives its transaction;
 //   - a running backend can report that the only WAL of a group is gone;
+//   - a draft may bring its barrier, and full publish logs refuse the commits that wait for a dead backend;
 //   - all nodes have a cluster token and encrypt, and backends check where a login comes from.
 var FeatureLevel = 8 + uint32(len(trial))
 
 // LostWALLevel is the feature level from which a running backend can report that the only WAL of a group is gone.
 const LostWALLevel = 8
+
+// FullLogsLevel is the feature level from which a commit may be LogsFull.
+const FullLogsLevel = 8
 
 // ClosedLevel is the feature level from which no node dials without TLS, needs the empty cluster token, or redirects
 // a client that has no password without a ticket in the query.

@@ -23,11 +23,15 @@ func (m *Manager) AwaitEarlier(ctx context.Context, txnID int64, timeout time.Du
 }
 
 // AwaitBegun is AwaitEarlier for a draft, which has no transaction yet. It waits for the groups that have
-// begun so far, so the state must show all that was acknowledged before the call.
-func (m *Manager) AwaitBegun(ctx context.Context, tableID int64, timeout time.Duration) (map[int64]int64, error) {
-	var barrier int64
-	m.cfg.Node.View(func(s *meta.State) { barrier = s.NextTxnID() })
-	return m.awaitBelow(ctx, tableID, barrier, timeout)
+// begun so far, so the state must show all that was acknowledged before the call. barrier is for the draft.
+func (m *Manager) AwaitBegun(ctx context.Context, tableID int64, timeout time.Duration) (versions map[int64]int64, barrier int64, err error) {
+	var level uint32
+	m.cfg.Node.View(func(s *meta.State) { barrier, level = s.NextTxnID(), s.FeatureLevel() })
+	versions, err = m.awaitBelow(ctx, tableID, barrier, timeout)
+	if level < meta.BarrierLevel {
+		barrier = 0
+	}
+	return versions, barrier, err
 }
 
 func (m *Manager) awaitBelow(ctx context.Context, tableID, barrier int64, timeout time.Duration) (map[int64]int64, error) {

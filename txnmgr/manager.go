@@ -111,6 +111,9 @@ func (m *Manager) Commit(ctx context.Context, c *meta.CommitTxn, wait time.Durat
 	if wait := m.kept.Take(m.keptBy(c)); wait > 0 {
 		retry.Sleep(ctx, wait) // if ctx has ended, the proposal finds out
 	}
+	m.cfg.Node.View(func(s *meta.State) {
+		c.LogsFull = m.cfg.Memory > 0 && s.PublishLogBytes() > m.cfg.Memory && s.FeatureLevel() >= meta.FullLogsLevel
+	})
 	if c.Draft != nil {
 		m.clock.wanted.Store(true)
 	}

@@ -46,9 +46,9 @@ func (s *Sink) MayDraft(t *meta.Table) (nowFSM int64, ok bool) {
 }
 
 // AwaitBegun is AwaitEarlier for a draft. It waits for the table's async groups that have begun so far.
-func (s *Sink) AwaitBegun(ctx context.Context, tableID int64, wait time.Duration) (map[int64]int64, error) {
+func (s *Sink) AwaitBegun(ctx context.Context, tableID int64, wait time.Duration) (versions map[int64]int64, barrier int64, _ error) {
 	r, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.AwaitEarlier, &fepb.AwaitEarlierRequest{TableId: tableID, WaitMs: wait.Milliseconds()})
-	return r.GetCommitted(), err
+	return r.GetCommitted(), r.GetBarrier(), err
 }
 
 // CommitDraft writes rows that were planned on t, and asks for their commit. It fills in what d says of the
@@ -93,7 +93,7 @@ func (s *Sink) askForDraft(ctx context.Context, d *txn.Draft, w *Written, derive
 		Owner: s.owner(1), Partitions: w.Partitions, LoadedRows: w.Rows, Bytes: w.Bytes, WaitVisibleMs: wait.Milliseconds(), Partial: w.partial, Derived: derived,
 		Draft: &fepb.Draft{
 			Id: d.ID, MadeFsm: d.MadeFSM, TableId: d.TableID, TableIndex: d.TableIndex,
-			Members: d.Members, GroupId: d.GroupID[:], TimeoutMs: d.TimeoutMs, Coordinator: d.Coordinator,
+			Members: d.Members, GroupId: d.GroupID[:], TimeoutMs: d.TimeoutMs, Coordinator: d.Coordinator, Barrier: d.Barrier,
 		},
 	}
 	unanswered := false

@@ -42,7 +42,7 @@ func (w *Writer) commitDraft(ctx context.Context, t *meta.Table, d *draft) (sink
 func (u *partialUpdate) checkDraft(ctx context.Context, d *draft) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, draftCheckWait)
 	defer cancel()
-	if u.versions, err = u.w.Sink.AwaitBegun(ctx, u.table.ID, min(d.wait, draftEarlierWait)); err != nil {
+	if u.versions, d.Barrier, err = u.w.Sink.AwaitBegun(ctx, u.table.ID, min(d.wait, draftEarlierWait)); err != nil {
 		return err
 	}
 	var toCheck []int32

@@ -116,7 +116,7 @@ func (s *Server) commitCommand(r *fepb.CommitRequest) *meta.CommitTxn {
 	if d := r.Draft; d != nil {
 		c.Draft = &txn.Draft{
 			ID: d.Id, MadeFSM: d.MadeFsm, TableID: d.TableId, TableIndex: d.TableIndex,
-			Members: d.Members, GroupID: requestID(d.GroupId), TimeoutMs: d.TimeoutMs, Coordinator: d.Coordinator,
+			Members: d.Members, GroupID: requestID(d.GroupId), TimeoutMs: d.TimeoutMs, Coordinator: d.Coordinator, Barrier: d.Barrier,
 		}
 	}
 	s.node.View(func(st *meta.State) {
@@ -215,17 +215,12 @@ func (s *Server) AwaitEarlier(ctx context.Context, r *fepb.AwaitEarlierRequest) 
 	if err := s.lead(); err != nil {
 		return nil, err
 	}
-	versions, err := s.awaitEarlier(ctx, r)
-	return &fepb.AwaitEarlierReply{Committed: versions}, s.fail(err)
-}
-
-func (s *Server) awaitEarlier(ctx context.Context, r *fepb.AwaitEarlierRequest) (map[int64]int64, error) {
-	wait := time.Duration(r.WaitMs) * time.Millisecond
+	var err error
+	reply, wait := &fepb.AwaitEarlierReply{}, time.Duration(r.WaitMs)*time.Millisecond
 	if r.TableId == 0 {
-		return s.txns.AwaitEarlier(ctx, r.TxnId, wait)
+		reply.Committed, err = s.txns.AwaitEarlier(ctx, r.TxnId, wait)
+	} else if _, err = s.node.ReadIndex(ctx, false); err == nil {
+		reply.Committed, reply.Barrier, err = s.txns.AwaitBegun(ctx, r.TableId, wait)
 	}
-	if _, err := s.node.ReadIndex(ctx, false); err != nil {
-		return nil, err
-	}
-	return s.txns.AwaitBegun(ctx, r.TableId, wait)
+	return reply, s.fail(err)
 }

@@ -38,6 +38,9 @@ type Draft struct {
 	GroupID     [16]byte
 	TimeoutMs   int64
 	Coordinator string
+	// Barrier, unless it is 0, is one that all members had arrived before. Without it, a draft would
+	// find a new async group in its way whenever the table has steady writers.
+	Barrier int64
 }
 
 // WrittenAs is the id by which replicas know the transaction.
@@ -67,7 +70,7 @@ func (b *Book) BeginDraft(d *Draft, r Begin, lim *Limits) (*Txn, error) {
 	if err := b.admitDraft(d, r.DBID, lim); err != nil {
 		return nil, err
 	}
-	r.TimeoutMs, r.Source, r.Coordinator = d.TimeoutMs, InsertStreaming, d.Coordinator
+	r.TimeoutMs, r.Source, r.Coordinator, r.Barrier = d.TimeoutMs, InsertStreaming, d.Coordinator, d.Barrier
 	if len(d.Members) == 0 {
 		r.RequestID, r.Label, r.Group = d.GroupID, GroupLabel(d.GroupID), &GroupRecord{}
 	}

@@ -184,12 +184,7 @@ func (b *Book) ShortenLogs(wallMs int64, alive func(backend int64) bool, place P
 // trimSlow trims a partition's log as if the slow holders had no use for it, unless they have a last complete replica.
 func (b *Book) trimSlow(id int64, slow func(backend int64) bool, place Placement) {
 	p := b.part(id)
-	lags := func(h int64) bool {
-		return slow(h) && !slices.ContainsFunc(place.Tablets(id, h), func(t int64) bool {
-			holders, _ := place.Holders(id, t)
-			return p.lastComplete(t, h, holders, slow)
-		})
-	}
+	lags := func(h int64) bool { return slow(h) && !b.hasLastReplica(id, h, slow, place) }
 	through := b.keeps(id, func(h int64) bool { return !lags(h) }, place)
 	for _, h := range p.holders {
 		d, needs := b.needsLogAfter(id, h, place)
@@ -201,6 +196,26 @@ func (b *Book) trimSlow(id int64, slow func(backend int64) bool, place Placement
 		}
 	}
 	b.trimTo(p, through)
+}
+
+func (b *Book) hasLastReplica(partitionID, backend int64, slow func(backend int64) bool, place Placement) bool {
+	return slices.ContainsFunc(place.Tablets(partitionID, backend), func(t int64) bool {
+		holders, _ := place.Holders(partitionID, t)
+		return b.part(partitionID).lastComplete(t, backend, holders, slow)
+	})
+}
+
+// HeldUpBy is a dead backend for which a partition's publish log must keep every version, or 0.
+func (b *Book) HeldUpBy(partitionID int64, alive func(backend int64) bool, place Placement) int64 {
+	dead := func(h int64) bool { return !alive(h) }
+	if p := b.part(partitionID); p != nil && len(p.log) > 0 {
+		for _, h := range p.holders {
+			if dead(h) && b.hasLastReplica(partitionID, h, dead, place) {
+				return h
+			}
+		}
+	}
+	return 0
 }
 
 // lastComplete reports whether a holder's replica of a tablet lacks nothing of what it

@@ -3636,7 +3636,9 @@ func (x *AwaitEarlierRequest) GetTableId() int64 {
 type AwaitEarlierReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The committed version of each of the table's partitions.
-	Committed     map[int64]int64 `protobuf:"bytes,1,rep,name=committed,proto3" json:"committed,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Committed map[int64]int64 `protobuf:"bytes,1,rep,name=committed,proto3" json:"committed,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// For Draft.barrier, from feature level 8 on.
+	Barrier       int64 `protobuf:"varint,2,opt,name=barrier,proto3" json:"barrier,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3676,6 +3678,13 @@ func (x *AwaitEarlierReply) GetCommitted() map[int64]int64 {
 		return x.Committed
 	}
 	return nil
+}
+
+func (x *AwaitEarlierReply) GetBarrier() int64 {
+	if x != nil {
+		return x.Barrier
+	}
+	return 0
 }
 
 type TabletWrite struct {
@@ -4140,6 +4149,7 @@ type Draft struct {
 	GroupId       []byte                 `protobuf:"bytes,6,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	TimeoutMs     int64                  `protobuf:"varint,7,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	Coordinator   string                 `protobuf:"bytes,8,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
+	Barrier       int64                  `protobuf:"varint,9,opt,name=barrier,proto3" json:"barrier,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4228,6 +4238,13 @@ func (x *Draft) GetCoordinator() string {
 		return x.Coordinator
 	}
 	return ""
+}
+
+func (x *Draft) GetBarrier() int64 {
+	if x != nil {
+		return x.Barrier
+	}
+	return 0
 }
 
 type CommitReply struct {
@@ -7952,9 +7969,10 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x13AwaitEarlierRequest\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12\x17\n" +
 	"\await_ms\x18\x02 \x01(\x03R\x06waitMs\x12\x19\n" +
-	"\btable_id\x18\x03 \x01(\x03R\atableId\"\x9f\x01\n" +
+	"\btable_id\x18\x03 \x01(\x03R\atableId\"\xb9\x01\n" +
 	"\x11AwaitEarlierReply\x12L\n" +
-	"\tcommitted\x18\x01 \x03(\v2..dorisgo.fepb.AwaitEarlierReply.CommittedEntryR\tcommitted\x1a<\n" +
+	"\tcommitted\x18\x01 \x03(\v2..dorisgo.fepb.AwaitEarlierReply.CommittedEntryR\tcommitted\x12\x18\n" +
+	"\abarrier\x18\x02 \x01(\x03R\abarrier\x1a<\n" +
 	"\x0eCommittedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xc5\x01\n" +
@@ -8002,7 +8020,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\bprogress\x18\x11 \x01(\fR\bprogress\x12)\n" +
 	"\x05draft\x18\x12 \x01(\v2\x13.dorisgo.fepb.DraftR\x05draft\x12\x18\n" +
 	"\apartial\x18\x13 \x01(\bR\apartial\x12\x18\n" +
-	"\aderived\x18\x14 \x01(\fR\aderived\"\xe4\x01\n" +
+	"\aderived\x18\x14 \x01(\fR\aderived\"\xfe\x01\n" +
 	"\x05Draft\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x19\n" +
 	"\bmade_fsm\x18\x02 \x01(\x03R\amadeFsm\x12\x19\n" +
@@ -8013,7 +8031,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\bgroup_id\x18\x06 \x01(\fR\agroupId\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\a \x01(\x03R\ttimeoutMs\x12 \n" +
-	"\vcoordinator\x18\b \x01(\tR\vcoordinator\"\xe1\x01\n" +
+	"\vcoordinator\x18\b \x01(\tR\vcoordinator\x12\x18\n" +
+	"\abarrier\x18\t \x01(\x03R\abarrier\"\xe1\x01\n" +
 	"\vCommitReply\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\x05R\x05state\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12/\n" +

@@ -5977,6 +5977,7 @@ type CommitTxn struct {
 	Partial bool `protobuf:"varint,17,opt,name=partial,proto3" json:"partial,omitempty"`
 	// From feature level 8 on.
 	Derived       []byte `protobuf:"bytes,18,opt,name=derived,proto3" json:"derived,omitempty"`
+	LogsFull      bool   `protobuf:"varint,19,opt,name=logs_full,json=logsFull,proto3" json:"logs_full,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6165,6 +6166,13 @@ func (x *CommitTxn) GetDerived() []byte {
 	return nil
 }
 
+func (x *CommitTxn) GetLogsFull() bool {
+	if x != nil {
+		return x.LogsFull
+	}
+	return false
+}
+
 // txn.Draft.
 type Draft struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -6173,10 +6181,12 @@ type Draft struct {
 	TableId    int64                  `protobuf:"varint,3,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
 	TableIndex uint64                 `protobuf:"varint,4,opt,name=table_index,json=tableIndex,proto3" json:"table_index,omitempty"`
 	// txn.Members; a member takes 33 bytes.
-	Members       []byte `protobuf:"bytes,5,opt,name=members,proto3" json:"members,omitempty"`
-	GroupId       []byte `protobuf:"bytes,6,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
-	TimeoutMs     int64  `protobuf:"varint,7,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
-	Coordinator   string `protobuf:"bytes,8,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
+	Members     []byte `protobuf:"bytes,5,opt,name=members,proto3" json:"members,omitempty"`
+	GroupId     []byte `protobuf:"bytes,6,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	TimeoutMs   int64  `protobuf:"varint,7,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	Coordinator string `protobuf:"bytes,8,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
+	// From feature level 8 on.
+	Barrier       int64 `protobuf:"varint,9,opt,name=barrier,proto3" json:"barrier,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6265,6 +6275,13 @@ func (x *Draft) GetCoordinator() string {
 		return x.Coordinator
 	}
 	return ""
+}
+
+func (x *Draft) GetBarrier() int64 {
+	if x != nil {
+		return x.Barrier
+	}
+	return 0
 }
 
 type Naming struct {
@@ -7776,7 +7793,7 @@ const file_metapb_command_proto_rawDesc = "" +
 	" \x01(\tR\vcoordinator\x12'\n" +
 	"\x04uses\x18( \x03(\v2\x13.dorisgo.metapb.UseR\x04uses\x12\x18\n" +
 	"\abarrier\x18) \x01(\x03R\abarrier\x12-\n" +
-	"\x12witness_boot_epoch\x18\xa0\x01 \x01(\x04R\x10witnessBootEpoch\"\x89\x06\n" +
+	"\x12witness_boot_epoch\x18\xa0\x01 \x01(\x04R\x10witnessBootEpoch\"\xa6\x06\n" +
 	"\tCommitTxn\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12+\n" +
 	"\x05owner\x18\x02 \x01(\v2\x15.dorisgo.metapb.OwnerR\x05owner\x12?\n" +
@@ -7804,7 +7821,8 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\bprogress\x18\x0f \x01(\v2\x18.dorisgo.metapb.ProgressR\bprogress\x12+\n" +
 	"\x05draft\x18\x10 \x01(\v2\x15.dorisgo.metapb.DraftR\x05draft\x12\x18\n" +
 	"\apartial\x18\x11 \x01(\bR\apartial\x12\x18\n" +
-	"\aderived\x18\x12 \x01(\fR\aderived\"\xe4\x01\n" +
+	"\aderived\x18\x12 \x01(\fR\aderived\x12\x1b\n" +
+	"\tlogs_full\x18\x13 \x01(\bR\blogsFull\"\xfe\x01\n" +
 	"\x05Draft\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x19\n" +
 	"\bmade_fsm\x18\x02 \x01(\x03R\amadeFsm\x12\x19\n" +
@@ -7815,7 +7833,8 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\bgroup_id\x18\x06 \x01(\fR\agroupId\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\a \x01(\x03R\ttimeoutMs\x12 \n" +
-	"\vcoordinator\x18\b \x01(\tR\vcoordinator\"\\\n" +
+	"\vcoordinator\x18\b \x01(\tR\vcoordinator\x12\x18\n" +
+	"\abarrier\x18\t \x01(\x03R\abarrier\"\\\n" +
 	"\x06Naming\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x14\n" +

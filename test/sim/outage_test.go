@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -48,5 +49,39 @@ func TestALongOutageFitsIntoMemory(t *testing.T) {
 		for i := range tables {
 			c.awaitRows(fmt.Sprint("t", i), 3*rounds)
 		}
+	})
+}
+
+// The log of a partition cannot do without the backend that has the only replica of one of its tablets.
+func TestATableWithOneReplicaCannotFillTheMemory(t *testing.T) {
+	s := lasting
+	s.txnMemory = 32 << 10
+	simulate(t, s, func(c *cluster) {
+		cl, away := c.client(), c.be[0]
+		cl.maxWait = 5 * time.Minute // so little memory also slows the commits
+		cl.mustExec(`CREATE TABLE d.single (k BIGINT, v BIGINT) DUPLICATE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 3 PROPERTIES ("replication_num" = "1")`)
+		cl.mustExec("CREATE TABLE d.triple (k BIGINT, v BIGINT) DUPLICATE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 3")
+		cl.mustExec("INSERT INTO d.single VALUES (0, 0), (1, 0), (2, 0), (3, 0), (4, 0), (5, 0), (6, 0), (7, 0), (8, 0), (9, 0)")
+		time.Sleep(10 * time.Second)
+		away.powerOff()
+		c.until(time.Minute, away.name+" is dead", func() bool { return c.dead(away) })
+		stored, full := 10, false
+		for k := 0; k < 500 && !full; {
+			switch err := cl.exec(fmt.Sprintf("INSERT INTO d.single VALUES (%d, 0)", k)); {
+			case err == nil && stored < 500:
+				stored++
+			case err != nil && strings.Contains(err.Error(), "start that backend"):
+				full = true
+			default:
+				k++ // its tablet is on that backend
+			}
+		}
+		if !full {
+			c.problem("after %d rows, nothing is refused", stored)
+		}
+		cl.mustExec("INSERT INTO d.triple VALUES (0, 0)")
+		away.start()
+		c.awaitRows("single", stored)
+		c.until(time.Minute, "the table takes rows again", func() bool { return cl.exec("INSERT INTO d.single VALUES (0, 0)") == nil })
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -173,7 +174,7 @@ func TestPartialUpdatesShareDrafts(t *testing.T) {
 			c.problem("12 partial updates took %d versions below their feature level", versions)
 		}
 		c.finishUpgrade()
-		for _, scenario := range []func(*squad){updateOneKey, missAKey, filterAKey, outgrowARow, followAsyncRows} {
+		for _, scenario := range []func(*squad){updateOneKey, missAKey, filterAKey, outgrowARow, followAsyncRows, besideAsyncRows} {
 			scenario(s)
 		}
 	})
@@ -271,6 +272,34 @@ func followAsyncRows(s *squad) {
 		}
 		time.Sleep(4 * time.Second)
 		p.want([]string{"6 2 1"})
+	}
+}
+
+func besideAsyncRows(s *squad) {
+	const rounds = 5
+	p := s.createProfiles("beside", "BIGINT", "")
+	s.pilot.mustExec(`ALTER TABLE d.beside SET ("group_commit_interval_ms" = "auto")`)
+	var done atomic.Bool
+	var writer sync.WaitGroup
+	writer.Go(func() {
+		for cl := s.c.client(); !done.Load(); time.Sleep(5 * time.Millisecond) {
+			cl.mustSend(&load{mode: async, into: p.name, columns: "k, seq, a, b", data: [][]any{{9, 6, 1, 1}}})
+		}
+	})
+	time.Sleep(100 * time.Millisecond)
+	s.flood(p.update("k=1 a=2"), rounds)
+	done.Store(true)
+	writer.Wait()
+	alone := 0
+	s.c.view(func(st *meta.State) {
+		for _, t := range st.Txns(st.DatabaseByName("d").ID) {
+			if st.Table(t.TableID) != nil && st.Table(t.TableID).Name == p.name && t.Group == nil && t.DraftID == 0 {
+				alone++
+			}
+		}
+	})
+	if alone > len(s.clients) {
+		s.c.problem("beside async rows, %d of %d partial updates shared no commit", alone, rounds*len(s.clients))
 	}
 }
 
