@@ -31,6 +31,9 @@ func (s *State) LoadsByPrefix(t *Table, prefix string) Loads {
 			l.Txns = append(l.Txns, x)
 		}
 	}
+	if x := s.TxnByLabel(t.DBID, prefix); x != nil { // a label that has outlived its transaction is found only whole
+		l.Txns = append(l.Txns, x)
+	}
 	slices.SortStableFunc(l.Txns, func(a, b *txn.Txn) int { return cmp.Compare(a.ID, b.ID) })
 	l.Txns = slices.CompactFunc(l.Txns, func(a, b *txn.Txn) bool { return a.ID == b.ID })
 	return l

@@ -21,8 +21,8 @@ func (b *Book) holdLabels(forgotten []*Txn) {
 	byTable := map[int64]*Held{}
 	for _, t := range forgotten {
 		h := byTable[t.TableID]
-		if h == nil || t.ID-h.TxnID > math.MaxUint32 {
-			h = &Held{Kind: usedLabels, DBID: t.DBID, TableID: t.TableID, TxnID: t.ID, CommitFSM: b.clock}
+		if h == nil || h.TableEpoch != t.TableEpoch || t.ID-h.TxnID > math.MaxUint32 {
+			h = &Held{Kind: usedLabels, DBID: t.DBID, TableID: t.TableID, TxnID: t.ID, TableEpoch: t.TableEpoch, CommitFSM: b.clock}
 			byTable[t.TableID], all = h, append(all, h)
 		}
 		h.Tokens = h.Tokens.Append(Token{Key: labelKey(t.Label), Sum: uint32(t.ID - h.TxnID)})
@@ -43,7 +43,7 @@ func (b *Book) byUsedLabel(dbID int64, label string) *Txn {
 		return nil
 	}
 	h := w.byNumber[use.commit]
-	return &Txn{ID: h.TxnID + int64(use.sum), DBID: dbID, TableID: h.TableID, Label: label, State: Visible}
+	return &Txn{ID: h.TxnID + int64(use.sum), DBID: dbID, TableID: h.TableID, TableEpoch: h.TableEpoch, Label: label, State: Visible}
 }
 
 // cleanUsedLabel frees one such label of a database, or all if label is empty, and returns their number.
