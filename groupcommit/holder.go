@@ -50,9 +50,7 @@ func (p *parked) ask(unsound wal.Reason) (Txn, State, error) {
 
 func (p *parked) copyState(unsound wal.Reason) CopyState {
 	switch {
-	case unsound == wal.Empty && p.rows > 0: // it was emptied while it waited
-		return CopySpoiled
-	case !p.witnessed && !p.unused:
+	case !p.witnessed && !p.unused && (unsound != wal.Empty || p.rows == 0): // unless it was emptied while it waited
 		return CopySingle
 	case unsound != "" || p.lost != "":
 		return CopySpoiled
