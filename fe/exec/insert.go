@@ -56,8 +56,9 @@ type statement struct {
 	computed bool
 	// kept has the numbers of the bad rows that have been stored.
 	kept []int64
-	// comment is the key of the token in the statement's comment, or 0.
-	comment uint64
+	// comment is the key of the token in the statement's comment, or 0. With inheritsToken, it is that of the statement before.
+	comment       uint64
+	inheritsToken bool
 	// token is zero if the statement has none. checkToken sets beginBy, and in a transaction log.
 	token   txn.Token
 	beginBy int64

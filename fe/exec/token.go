@@ -54,7 +54,7 @@ func (b *splitBatch) number(h *insert.Header, st *statement) error {
 func (in *inserter) completeToken(h *insert.Header, st *statement) error {
 	if t := in.txns.open; t != nil && st.token.Key == 0 && t.log.table != nil {
 		st.comment = t.log.tokens[t.log.writes[len(t.log.writes)-1].of].name
-		st.token.Key = st.comment
+		st.token.Key, st.inheritsToken = st.comment, true
 	}
 	if st.token.Key != 0 {
 		st.token.Sum = insert.Sum(st.text, h, st.params, in.vars.NoBackslashEscapes())

@@ -64,8 +64,11 @@ func (tx *transactions) logWrite(table *meta.Table, st *statement) (*bepb.LoadRe
 		}
 		w.of, log.resent = len(log.tokens), 0
 		log.tokens = append(log.tokens, loggedToken{name, st.token.Key, len(log.writes), stored})
-	} else if k := log.tokens[w.of]; st.comment == 0 && st.token.Key == k.key || log.failed && w == log.writes[k.first] {
-		log.resent = len(log.writes) - k.first // a retry without a ROLLBACK
+	} else if k := log.tokens[w.of]; st.comment == 0 && st.token.Key == k.key {
+		log.resent = len(log.writes) - k.first // a retry without a ROLLBACK, which has set its token again
+	} else if log.failed && st.comment != 0 && !st.inheritsToken && w == log.writes[k.first] {
+		return nil, doriserr.New(doriserr.TokenUsed, "Duplicate group_commit_token: after a failure, a statement that equals the first of its batch may be a retry or a new row. "+
+			"Roll back, and send the batch again")
 	}
 	if log.resent > 0 {
 		if w != log.writes[len(log.writes)-log.resent] {
