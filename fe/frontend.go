@@ -214,7 +214,11 @@ func (f frontend) LoadLabel(ctx context.Context, db, table, label string) (reloa
 	if err != nil {
 		return reload.Advice{}, err
 	}
-	return reload.Advise(loads.Table, label, loads.Txns)
+	zone, err := f.n.catalog.Zone()
+	if err != nil {
+		return reload.Advice{}, err
+	}
+	return reload.AdviseAt(time.Now(), zone, loads.Table, label, loads.Txns)
 }
 
 // LoadedChunks implements fehttp.Frontend.

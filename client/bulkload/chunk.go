@@ -53,7 +53,7 @@ func (c *chunk) close() {
 
 // open starts to read the chunk's bytes for a request.
 func (c *chunk) open(sent func(int)) (io.ReadCloser, error) {
-	v := &verified{hash: newHash(c.form.reading.Constants), sum: c.sum, left: c.size, name: c.source.Name, sent: sent}
+	v := &verified{hash: newHash(c.form.meaning), sum: c.sum, left: c.size, name: c.source.Name, sent: sent}
 	var err error
 	if v.r, v.closer, err = c.section(); err != nil {
 		return nil, err

@@ -92,7 +92,7 @@ func (c *cutter) section(ctx context.Context, r io.Reader, s *Source, end int64,
 // one emits the next chunk and returns its size, 0 at the section's end.
 func (c *cutter) one(ctx context.Context, r io.Reader, s *Source, split splitter, known *span, again bool) (size int64, err error) {
 	offset, kept, reading := c.offset, known != nil && known.Kept, &c.form.reading
-	p := &part{hash: newHash(reading.Constants), eol: c.form.delimiter}
+	p := &part{hash: newHash(c.form.meaning), eol: c.form.delimiter}
 	convert := reading.Convert
 	if reading.After != nil && offset > 0 && !kept {
 		convert = reading.After(c.before)

@@ -11,6 +11,8 @@ import (
 
 // form is how a file is cut and what headers its chunks carry.
 type form struct {
+	// meaning is what decides the rows besides the bytes. It is a part of the chunks' hashes.
+	meaning string
 	// whole says that rows cannot be told apart without reading the format: a
 	// file is one load.
 	whole bool

@@ -31,8 +31,8 @@ type version struct {
 	id fileID
 	// chunks are by offset.
 	chunks []span
-	// taken says that a source of this run is this file, so that no other is.
-	taken bool
+	// taken says that a source of this run is this file, so that no other is. renamed says that it has another name now.
+	taken, renamed bool
 }
 
 func (v *version) isGone() bool {
@@ -100,22 +100,23 @@ func (r *run) plan(ctx context.Context, s *Source, f *form) (*plan, error) {
 		return nil, err
 	}
 	h, p := r.history, &plan{end: r.finishedSize(ctx, s, f), offsets: map[int64]bool{}}
-	id, own, alike, err := r.identify(ctx, s, f)
+	id, k, err := r.identify(ctx, s, f)
 	if err != nil {
 		return nil, err
 	}
+	own, alike := k.own, k.alike
 	if h.Replaces { // only the newest rows count
 		own, alike = own[:min(1, len(own))], nil
 	}
 	var continued *version
 	var refusal error
-	for _, v := range own {
+	for i, v := range slices.Concat(own, k.maybe) {
 		found, err := f.locate(ctx, s, v.chunks)
 		switch {
 		case err == nil && h.ForgottenMs != 0 && v.chunks[0].Offset > 0:
 			refusal = errForgotten
 		case errors.Is(err, errRewritten) || errors.Is(err, errTorn):
-			if !v.isGone() {
+			if i < len(own) && !v.isGone() {
 				refusal = err
 			}
 		case err != nil:
@@ -125,7 +126,8 @@ func (r *run) plan(ctx context.Context, s *Source, f *form) (*plan, error) {
 		}
 	}
 	if continued != nil {
-		continued.taken, p.file = true, continued.id
+		continued.taken, continued.renamed = true, continued.id.Name != id.Name
+		p.file = continued.id
 		for _, c := range continued.chunks {
 			p.offsets[c.Offset] = true
 		}
@@ -160,25 +162,59 @@ var (
 	dated = regexp.MustCompile(`[\d._-]+`)
 )
 
-// identify names a source, and finds the earlier files that have its name, and the others that begin as it does.
-// Neither a stream's name nor a log's stays with its rows, so the first row is a part of theirs.
-func (r *run) identify(ctx context.Context, s *Source, f *form) (id fileID, own, alike []*version, _ error) {
-	folder, name := filepath.Split(filepath.Clean(cmp.Or(s.Upload, s.Name)))
+// kin are the earlier files that a source may be.
+type kin struct {
+	// own have its name, so it must continue one of them. It may continue one of maybe: a file that was rotated to its
+	// name, or a stream whose first row was mended. alike have other names, and begin as it does or lack their beginning.
+	own, maybe, alike []*version
+}
+
+// unrotated is the name that a file may have had before it was rotated.
+func unrotated(name string) string {
+	return rotation.ReplaceAllString(unpacked(name), "$1")
+}
+
+func unpacked(name string) string {
 	if ext := filepath.Ext(name); packed[strings.ToLower(ext)] != "" {
-		name = strings.TrimSuffix(name, ext)
+		return strings.TrimSuffix(name, ext)
 	}
-	name = rotation.ReplaceAllString(name, "$1")
+	return name
+}
+
+// rotatedFirst moves each file behind those that it was rotated to, which have its earlier rows.
+func rotatedFirst(sources []*Source) []*Source {
+	last := map[string]int{}
+	for i, s := range sources {
+		last[unrotated(s.Name)] = 2*i + 1
+	}
+	place := map[*Source]int{}
+	for i, s := range sources {
+		place[s] = max(2*i, last[s.Name])
+	}
+	return slices.SortedStableFunc(slices.Values(sources), func(a, b *Source) int { return cmp.Compare(place[a], place[b]) })
+}
+
+// identify names a source, and finds its kin. Neither a stream's name nor a log's stays with its rows, so the first
+// row is a part of theirs.
+func (r *run) identify(ctx context.Context, s *Source, f *form) (id fileID, k kin, _ error) {
+	folder, name := filepath.Split(filepath.Clean(cmp.Or(s.Upload, s.Name)))
+	name, former := unpacked(name), unrotated(name)
 	byRow := f.reading.Log || (s.Once() || s.saved != nil) && !r.history.Replaces
 	if f.reading.Log {
-		name = dated.ReplaceAllString(name, "")
+		former = dated.ReplaceAllString(former, "")
+		name = former
 	}
+	var row []byte
 	err := s.scan(ctx, f.reading.Decode, func(in *bufio.Reader) (err error) {
 		for _, v := range r.history.files {
-			if !v.taken && v.chunks[0].Offset == 0 && v.chunks[0].begins(in) && !v.isGone() {
-				alike = append(alike, v)
+			switch {
+			case v.taken || v.isGone():
+			case v.chunks[0].Offset > 0 && byRow:
+				k.maybe = append(k.maybe, v)
+			case v.chunks[0].Offset > 0 || v.chunks[0].begins(in):
+				k.alike = append(k.alike, v)
 			}
 		}
-		var row []byte
 		switch {
 		case byRow && f.whole && f.reading.After == nil: // its first line may be just a bracket
 			row, err = in.Peek(in.Size())
@@ -188,21 +224,33 @@ func (r *run) identify(ctx context.Context, s *Source, f *form) (id fileID, own,
 				row = bytes.TrimRight(bytes.TrimSuffix(row, f.delimiter), "\r")
 			}
 		}
-		name += "\x00" + string(row)
+		row = bytes.Clone(row)
 		return err
 	})
-	id.Name = binary.BigEndian.Uint64(newHash(name + f.reading.Constants).Sum(nil))
+	hashOf := func(name string) uint64 {
+		return binary.BigEndian.Uint64(newHash(name + "\x00" + string(row) + f.reading.Constants).Sum(nil))
+	}
+	id.Name = hashOf(name)
 	id.Folder, id.Version = checksum([]byte(strings.TrimLeft(folder, "./"))), checksum([]byte(r.o.Table+r.history.Era))>>1
 	// The folder is as it was typed, so that the same command means the same file on any machine. Here, any end of the path does.
 	folders := []uint32{id.Folder}
 	for path, _ := filepath.Abs(folder); path != ""; {
 		_, path, _ = strings.Cut(strings.TrimSuffix(path, "/")+"/", "/")
-		folders = append(folders, checksum([]byte(strings.TrimLeft(path, "./"))))
-	}
-	for _, v := range r.history.files {
-		if !v.taken && v.id.Name == id.Name && (folder == "" || slices.Contains(folders, v.id.Folder)) {
-			own = append(own, v)
+		if path != "" { // a bare name may have been typed in any folder
+			folders = append(folders, checksum([]byte(strings.TrimLeft(path, "./"))))
 		}
 	}
-	return id, own, alike, err
+	formerName, rotated := hashOf(former), false
+	for _, v := range r.history.files {
+		switch {
+		case s.Upload == "" && !slices.Contains(folders, v.id.Folder): // the page does not know a file's folder
+		case v.taken:
+			rotated = rotated || v.id.Name == id.Name && k.own == nil && v.renamed
+		case v.id.Name == id.Name && !rotated:
+			k.own = append(k.own, v)
+		case v.id.Name == id.Name, v.id.Name == formerName:
+			k.maybe = append(k.maybe, v)
+		}
+	}
+	return id, k, err
 }

@@ -106,6 +106,7 @@ func written(t *testing.T, file string) *Source {
 func TestLoadingAgain(t *testing.T) {
 	const changed, alike = "has changed since it was loaded", "begins with rows that were loaded"
 	long := strings.Repeat("x", 100_000)
+	rotations := []string{"a.csv=h 1 ", "a.csv=h 3 ;a.csv.1=h 1 2 ", "a.csv=h 5 ;a.csv.1=h 3 4 ", "a.csv=h 5 6 ;a.csv.1=h 3 4 "}
 	for _, tt := range []struct {
 		name string
 		// runs have files, separated by semicolons, or are events. A run that begins with ! has Force.
@@ -140,7 +141,16 @@ func TestLoadingAgain(t *testing.T) {
 		{name: "alike in another folder", runs: []string{"mon/a=h 1 ", "tue/a=h 1 "}, want: "1", said: alike},
 		{name: "one name in two folders", runs: []string{"1/x/a=h 1 ", "2/x/a=h 2 "}, want: "1 2"},
 		{name: "other spellings of the path", runs: []string{"x/a=h 1 ", "./x/a=h 1 2 ", "PWD/x/a=h 1 2 3 "}, want: "1 2 3"},
-		{name: "rotated", runs: []string{"a.log=h 1 ", "a.log=h 3 ;a.log.1=h 1 2 ", "a.log=h 5 ;a.log.1=h 3 4 ;a.2.log.gz=h 1 2 "}, want: "1 3 2 5 4"},
+		{name: "rotated", runs: []string{"a.log=h 1 ", "a.log=h 3 ;a.log.1=h 1 2 ", "a.log=h 5 ;a.log.1=h 3 4 ;a.2.log.gz=h 1 2 "}, want: "1 2 3 4 5"},
+		{name: "files of three days", runs: []string{"a.csv.01=h 1 ", "a.csv.02=h 2 ", "a.csv.03=h 1 3 "}, want: "1 2", said: alike},
+		{name: "the same with a key", runs: []string{"a.csv.01=h 1 ;a.csv.02=h 2 ", "a.csv.01=h 1 ;a.csv.02=h 2 "}, keyed: true, want: "1 2"},
+		{name: "alike in a folder and beside it", runs: []string{"mon/a=h 1 ", "a=h 1 2 "}, want: "1", said: alike},
+		{name: "alike beside a folder and in it", runs: []string{"a=h 1 ", "mon/a=h 1 2 "}, want: "1", said: alike},
+		{name: "rotated, and no log", runs: rotations, want: "1 2 3 4 5 6"},
+		{name: "the same with a key, oldest rows first", runs: rotations, keyed: true, want: "1 2 3 4 5 6"},
+		{name: "a stream that is mended at its start", runs: []string{"-=h bad 2 3 ", "-=h 1 2 3 "}, chunk: 1, want: "2 3 1"},
+		{name: "a copy that is mended at its start", runs: []string{"a=h bad 2 3 ", "b=h 1 2 3 "}, chunk: 1, want: "2 3", said: alike},
+		{name: "another filter", runs: []string{"a=h 1 ", "where", "a=h 1 "}, want: "1", said: changed},
 		{name: "an edited log", runs: []string{"a.log=h 1 2 ", "a.log=h 1 3 "}, want: "1 2", said: changed},
 		{name: "streams", runs: []string{"-=h 1 ", "-=h 2 ", "-=h 1 3 ", "-=h 2 3 ", "-=h 2 3 "}, want: "1 2 3 3"},
 		{name: "a mended stream", runs: []string{"-=h 1 bad 2 ", "-=h 1 7 2 "}, chunk: 1, want: "1 2 7"},
@@ -158,15 +168,18 @@ func TestLoadingAgain(t *testing.T) {
 			dir := t.TempDir()
 			t.Chdir(dir)
 			table, said := &ledger{history: streamload.History{Ordered: tt.keyed, Replaces: tt.keyed}}, ""
+			headers := map[string]string{}
 			for _, run := range tt.runs {
 				switch h := &table.history; run {
+				case "where":
+					headers["where"] = "id > 0"
 				case "gone":
 					table.lines, h.Chunks[0].Kept, h.Chunks[0].Gone = nil, false, true
 				case "forget":
 					h.Chunks, h.ForgottenMs = h.Chunks[1:], math.MaxInt64
 				default:
 					files, force := strings.CutPrefix(strings.ReplaceAll(run, "PWD", dir), "!")
-					o := Options{ChunkBytes: tt.chunk, Force: force}
+					o := Options{ChunkBytes: tt.chunk, Force: force, Headers: headers}
 					if tt.keyed {
 						o.Workers = 8
 					}

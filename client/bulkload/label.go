@@ -36,10 +36,10 @@ func labelStart(prefix string) string {
 	return prefix + meta.ChunkMark
 }
 
-// newHash starts the hash of a chunk, whose rows also get Reading.Constants.
-func newHash(constants string) hash.Hash {
+// newHash starts the hash of a chunk, with form.meaning.
+func newHash(meaning string) hash.Hash {
 	h := sha256.New()
-	h.Write([]byte(constants))
+	h.Write([]byte(meaning))
 	h.Write([]byte{0})
 	return h
 }

@@ -182,7 +182,7 @@ func (r *run) all(ctx context.Context, f *form, sources []*Source) {
 			}
 		},
 	}
-	for _, s := range sources {
+	for _, s := range rotatedFirst(sources) {
 		var p *plan
 		var err error
 		if cut.form, err = r.prepare(cutting, s, f); err == nil {

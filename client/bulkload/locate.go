@@ -13,7 +13,7 @@ import (
 )
 
 var (
-	errRewritten = errors.New("it has changed since it was loaded, and not only by new lines at its end")
+	errRewritten = errors.New("it has changed since it was loaded, and not only by new lines at its end, or it was loaded with other headers")
 	errTorn      = errors.New("its last line was loaded before it was complete")
 	errAlike     = errors.New("it begins with rows that were loaded under another name or from another folder. If it is that file, load it by the same path")
 	errForgotten = errors.New("the table has forgotten its oldest loads, and this file may be among them")
@@ -115,7 +115,7 @@ func (f *form) readLine(in *bufio.Reader) ([]byte, error) {
 
 // verify reads a chunk's bytes. A line has to end with them, or just after.
 func (f *form) verify(in *bufio.Reader, s *stamp) error {
-	hash, n := newHash(f.reading.Constants), min(int(s.Size), len(f.delimiter))
+	hash, n := newHash(f.meaning), min(int(s.Size), len(f.delimiter))
 	if _, err := io.CopyN(hash, in, s.Size-int64(n)); err != nil {
 		return err
 	}

@@ -53,6 +53,12 @@ func (o *Options) form(reading *Reading) (*form, error) {
 		return nil, err
 	}
 	f.reading, f.whole = *reading, f.whole || reading.Whole
+	f.meaning = reading.Constants
+	for _, name := range []string{"columns", "where", "merge_type", "delete"} {
+		if text := o.Headers[name]; text != "" {
+			f.meaning += "\x00" + name + ":" + text
+		}
+	}
 	if o.Compress {
 		if f.first["compress_type"] != "" {
 			return nil, errors.New("the files are compressed already (header compress_type): --compress would do it twice")

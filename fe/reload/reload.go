@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
@@ -72,6 +73,20 @@ func Advise(t *meta.Table, label string, txns []*txn.Txn) (Advice, error) {
 		return Advice{}, unsure(t, last)
 	}
 	return Advice{Label: mending, Where: partition.Outside(t, kept)}, nil
+}
+
+// AdviseAt is Advise, except that a chunk of a file that is loaded again goes without the rows that have expired since.
+func AdviseAt(now time.Time, global *time.Location, t *meta.Table, label string, txns []*txn.Txn) (Advice, error) {
+	a, err := Advise(t, label, txns)
+	if chunk, _ := meta.ChunkLabel(label); err != nil || chunk == "" || a.State != "" || a.Label == label {
+		return a, err
+	}
+	unexpired, err := partition.WithinTTL(t, now, global)
+	if a.Where != "" && unexpired != "" {
+		a.Where += " AND "
+	}
+	a.Where += unexpired
+	return a, err
 }
 
 // fate finds the partitions of t that still have rows of some loads. gone has an entry for

@@ -106,3 +106,14 @@ func (f *Filter) drops(p *meta.Partition, b *block.Block, row int) bool {
 	f.judged, f.dropped = p, ended != nil
 	return f.dropped
 }
+
+// WithinTTL is the SQL condition for the rows that t's ttl has not passed, or "" if it has no ttl.
+func WithinTTL(t *meta.Table, now time.Time, global *time.Location) (string, error) {
+	ttl := prop.TTLDuration(t.Props.Dynamic.TTL)
+	zone, err := RetentionZone(t, global)
+	if ttl == 0 || err != nil {
+		return "", err
+	}
+	bound, err := boundAt(t, wall(t, now.Add(-ttl).In(zone)), Zone(t))
+	return atLeast(t, bound), err
+}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"dorisgo/test/effort"
 )
@@ -147,4 +148,25 @@ func TestEachLineIsLoadedOnce(t *testing.T) {
 			t.Fatalf("%+v: rows %s after\n%s", tt, got, said)
 		}
 	}
+}
+
+func TestExpiredLinesAreNotLoadedAgain(t *testing.T) {
+	t.Parallel()
+	a := startAlone(t, noFaults)
+	s, file := connect(t, a.address("")), filepath.Join(t.TempDir(), "days.csv")
+	s.run("CREATE DATABASE db")
+	s.run("CREATE TABLE db.days (day DATE NOT NULL, v INT) DUPLICATE KEY(day) AUTO PARTITION BY RANGE (date_trunc(day, 'day')) ()")
+	old, today := time.Now().AddDate(0, 0, -30), time.Now().Format(time.DateOnly)
+	load := func(text, want string) {
+		t.Helper()
+		writeFile(t, file, []byte("day,v\n"+old.Format(time.DateOnly)+",1\n"+text))
+		code, out, told := tool(t, "", "load", "--url", fmt.Sprint("127.0.0.1:", a.feHTTP), "--db", "db", file)
+		if got := fmt.Sprint(s.run("SELECT sum(v) FROM db.days")); code != 0 || got != want {
+			t.Fatalf("exit code %d, and the sum %s, want %s\n%s%s", code, got, want, out, told)
+		}
+	}
+	load(today+",10\n", "[[11]]")
+	s.run("ALTER TABLE db.days DROP PARTITION p" + old.Format("20060102") + "000000")
+	s.run("ALTER TABLE db.days SET ('ttl' = '7d')")
+	load(today+",10\n"+today+",100\n", "[[110]]")
 }
