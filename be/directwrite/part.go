@@ -135,6 +135,7 @@ func (p *tablePart) bindTo(t *meta.Table) {
 		p.stored, p.Binding, p.key = t, p.table.Bind(t), record.KeyOf(t, p.table.Layout)
 		p.documents = bulk.ColumnsOf(p.table, t, p.head.Option)
 		p.rejectActions()
+		p.seedIDs()
 	}
 }
 
@@ -147,10 +148,13 @@ func (p *tablePart) getsKeyedTable() bool {
 }
 
 // keysByTime reports whether such a table needs partitions for its database's ttl, and so has the time in its key
-// too. An update or a delete could not find its row there.
+// too. An update, a delete or the retry of a document without a time could not find its row there.
 func (p *tablePart) keysByTime() bool {
 	db, ok := p.s.writer.Tables.Catalog.Database(p.head.Db)
-	return ok && db.TTL != "" && !p.table.Has(record.Update) && !p.table.Has(record.Delete) && p.s.writer.Sink.FeatureLevel() >= meta.RetryLevel
+	return ok && db.TTL != "" && p.s.writer.Sink.FeatureLevel() >= meta.RetryLevel && !slices.ContainsFunc(p.rows, func(i int32) bool {
+		row := &p.records.Rows[i]
+		return row.Action == record.Update || row.Action == record.Delete || row.Untimed && p.records.HasID(row)
+	})
 }
 
 // rejectActions marks the actions that cannot find their rows as bad.

@@ -19,6 +19,9 @@ func completePost(h http.Header) error {
 	if h.Get("Origin") != "" {
 		return doriserr.New(doriserr.NoPrivilege, "browsers may not write to this path: leave out the header Origin")
 	}
+	if h.Get("Two_phase_commit") != "" {
+		return invalid("a POST cannot have two phases: send a PUT")
+	}
 	if key := h.Values("Idempotency-Key"); key != nil && h.Values("Group_commit_token") == nil {
 		h["Group_commit_token"] = key
 	}

@@ -3,6 +3,9 @@ package bulk
 import (
 	"bytes"
 	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base32"
+	"encoding/binary"
 	"fmt"
 	"math"
 	"slices"
@@ -23,6 +26,8 @@ import (
 type Columns struct {
 	// Unsuited names a column that some row has left out, because its field did not suit the column.
 	Unsuited string
+	// IDSeed, unless it is nil, decides the ids of the documents that have none, together with their places in the body.
+	IDSeed []byte
 
 	table   *meta.Table
 	key     record.Key
@@ -43,6 +48,8 @@ type Columns struct {
 	traits
 	// updating says that its action is update, and hasID that the action has an _id.
 	updating, hasID bool
+	// offset is where the row begins in the body.
+	offset int32
 	// flattened has "host." if the row has something else than an object for host.
 	flattened []string
 
@@ -229,6 +236,7 @@ func (c *Columns) recall(b *record.Batch, row *record.Row) (id, index []byte, wa
 func (c *Columns) Fill(b *record.Batch, row *record.Row, fields [][]byte) (reason string) {
 	id, index, wasRepaired := c.recall(b, row)
 	c.whole, c.updating = c.whole && (len(id) == 0 || c.idAt >= 0), row.Action == record.Update
+	c.offset = row.Source.Start
 	if reason := c.setFields(id, index, fields); reason != "" {
 		return reason
 	}
@@ -265,12 +273,11 @@ func (c *Columns) setFields(id, index []byte, fields [][]byte) (reason string) {
 	if c.indexAt >= 0 {
 		c.setText(c.indexAt, index, fields)
 	}
-	const idBytes = 20
 	switch {
 	case c.idAt >= 0 && len(id) > 0:
 		c.setText(c.idAt, id, fields)
 	case c.makesIDs() && c.tokens[c.idAt] == nil:
-		c.setText(c.idAt, []byte(rand.Text()[:idBytes]), fields)
+		c.setText(c.idAt, c.makeID(), fields)
 	}
 	for i, token := range c.tokens {
 		if token == nil {
@@ -289,8 +296,17 @@ func (c *Columns) setFields(id, index []byte, fields [][]byte) (reason string) {
 	return ""
 }
 
-// makesIDs reports whether documents without an id get a random one, as in Elasticsearch. Otherwise they would replace each other.
+// makesIDs reports whether documents without an id get one, as in Elasticsearch. Otherwise they would replace each other.
 func (c *Columns) makesIDs() bool { return c.key.HasID && record.String.Fits(c.columns[c.idAt].Type) }
+
+func (c *Columns) makeID() []byte {
+	const idBytes = 20
+	if c.IDSeed == nil {
+		return []byte(rand.Text()[:idBytes])
+	}
+	sum := sha256.Sum256(binary.LittleEndian.AppendUint32(slices.Clip(c.IDSeed), uint32(c.offset)))
+	return base32.StdEncoding.AppendEncode(nil, sum[:])[:idBytes]
+}
 
 // setText gives a column a text of the action. The usual type needs no token to be coerced from.
 func (c *Columns) setText(at int, text []byte, fields [][]byte) {

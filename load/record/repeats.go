@@ -11,11 +11,9 @@ import (
 // ShowsRepeats reports whether a second request with the same rows for a stored table can only be a retry
 // (docs/internals/protocol/groups.md#derived-tokens). In doubt it is false: a doubled row is better than a lost one.
 func (b *Batch) ShowsRepeats(t *Table, stored *meta.Table) bool {
-	if stored.Keys == meta.UniqueKeys || stored.Replaces() { // on, off, on must end as on
-		return false
-	}
 	// Whoever sums points of one series and time takes them for events.
-	identified, precise, fraction := stored.Keys == meta.DuplicateKeys, false, int64(0)
+	identified := stored.Keys != meta.AggregateKeys
+	precise, fraction := false, int64(0)
 	for _, i := range t.Rows {
 		row := &b.Rows[i]
 		if row.Reason != "" {

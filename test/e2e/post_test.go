@@ -46,6 +46,7 @@ func TestPostJSON(t *testing.T) {
 			{name: "its repeat", body: row, headers: []string{key, `"k"`}, grouped: true, status: 200},
 			{name: "its reuse", body: `{"id": 2}`, headers: []string{key, `"k"`}, status: 409},
 			{name: "an empty key", body: row, headers: []string{key, ""}, status: 400},
+			{name: "two phases", body: row, headers: []string{"two_phase_commit", "true"}, status: 400},
 			{name: "a bad value", body: `[` + row + `, {"id": "x"}]`, status: 400},
 			{name: "a cut array", body: `[` + row, status: 400},
 			{name: "no object", body: `[1]`, status: 400},

@@ -126,7 +126,14 @@ func documentsWithIDs(s *session, a, b sender) {
 			[]sender{a, b}[i%2].want("/elasticsearch/"+db+"/doors/_bulk", door(state), 200, `"errors":false`)
 		}
 		a.want("/elasticsearch/"+db+"/doors/_bulk", strings.Repeat(`{"index":{}}`+"\n"+`{"message":"no id"}`+"\n", 2), 200, `"errors":false`)
-		s.want("SELECT message FROM "+db+".doors ORDER BY 1", "no id", "no id", "open")
+		for _, w := range []sender{a, b} {
+			path, line := "/elasticsearch/"+db+"/doors/_bulk", `{"create":{}}`+"\n"+`{"@timestamp":"`+stamp
+			w.want(path, strings.Repeat(strings.TrimSuffix(line, "Z")+`.000001Z","message":"precise"}`+"\n", 2), 200, `"errors":false`)
+			w.want(path, strings.Replace(door("open"), "index", "create", 1)+line+`","message":"named"}`, 200, `"status":201`, "Idempotency-Key", "k")
+			w.want("/elasticsearch/"+db+"/untimed/_bulk", `{"index":{"_id":"a"}}`+"\n{}", 200, `"errors":false`)
+		}
+		s.want("SELECT message FROM "+db+".doors ORDER BY 1", "named", "no id", "no id", "open", "precise", "precise")
+		s.want("SELECT count(*) FROM "+db+".untimed", "1")
 	}
 	s.want("SELECT table_schema FROM information_schema.partitions WHERE table_name = 'doors' AND partition_expression IS NOT NULL GROUP BY 1", "expiring")
 }
