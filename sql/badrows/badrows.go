@@ -217,7 +217,7 @@ func (l *List) token(of txn.Token) txn.Token {
 	if of.Key == 0 {
 		return of
 	}
-	text := fmt.Append(nil, of, l.Numbers())
+	text := fmt.Appendf(nil, "{%d %d} %d", of.Key, of.Sum, l.Numbers()) // a retry may meet another release, so this cannot change
 	for i := range l.rows {
 		if r := &l.rows[i]; r.source != "" {
 			text = fmt.Append(text, r.source, r.line)
