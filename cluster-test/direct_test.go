@@ -52,6 +52,7 @@ func (w *workload) loadDirect(ctx context.Context, c *cluster, p directProtocol,
 	defer pace.Stop()
 	for ; ctx.Err() == nil; <-pace.C {
 		if level, _ := c.level(ctx, pick(r, c.fes...)); level >= retryLevel {
+			time.Sleep(5 * time.Second) // backends learn of a new level with their next heartbeats
 			break
 		}
 	}
