@@ -25,7 +25,7 @@ import (
 )
 
 // engineVersion is the release of Prometheus whose engine is linked.
-const engineVersion = "3.16.0"
+const engineVersion = "3.17.0"
 
 // These are Prometheus' defaults and limits.
 const (

@@ -1,6 +1,6 @@
 module dorisgo/helm/test
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/go-sql-driver/mysql v1.10.1

@@ -1,6 +1,7 @@
 package duck
 
 /*
+#cgo CXXFLAGS: -std=c++23
 #include <stdlib.h>
 
 void dorisgo_feed_replace(void *, char *, void *);

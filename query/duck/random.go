@@ -3,6 +3,7 @@ package duck
 /*
 #include <stdlib.h>
 
+void dorisgo_free(void *);
 void dorisgo_random(void *, void *, void *);
 void dorisgo_random_bind(void *);
 void *dorisgo_random_start(void *);
@@ -37,10 +38,16 @@ func drawFunction(name string) function {
 	}
 }
 
+// dorisgo_free is a destructor for DuckDB to call. A pointer to free itself would have cgo declare it
+// without parameters, which conflicts with stdlib.h in C23.
+//
+//export dorisgo_free
+func dorisgo_free(p unsafe.Pointer) { C.free(p) }
+
 //export dorisgo_random_bind
 func dorisgo_random_bind(info unsafe.Pointer) {
 	bind := mapping.BindInfo{Ptr: info}
-	mapping.ScalarFunctionSetBindData(bind, dorisgo_random_start(nil), C.free)
+	mapping.ScalarFunctionSetBindData(bind, dorisgo_random_start(nil), C.dorisgo_free)
 	mapping.ScalarFunctionSetBindDataCopy(bind, C.dorisgo_random_start)
 }
 

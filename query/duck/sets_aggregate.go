@@ -16,6 +16,7 @@ void *duckdb_aggregate_function_get_extra_info(void *info);
 void duckdb_aggregate_function_set_error(void *info, const char *text);
 int duckdb_register_aggregate_function(void *connection, void *function);
 
+void dorisgo_free(void *);
 uint64_t dorisgo_set_size(void *);
 void dorisgo_set_init(void *, void *);
 void dorisgo_set_update(void *, void *, void *);
@@ -83,7 +84,7 @@ func registerSetAggregate(c *conn, index int) error {
 	defer mapping.DestroyLogicalType(&text)
 	extra := C.malloc(C.size_t(unsafe.Sizeof(setAggregate{})))
 	*(*setAggregate)(extra) = setAggregate{int64(index), c.in.memory / 2}
-	C.duckdb_aggregate_function_set_extra_info(f, extra, C.free)
+	C.duckdb_aggregate_function_set_extra_info(f, extra, C.dorisgo_free)
 	C.duckdb_aggregate_function_set_name(f, name)
 	C.duckdb_aggregate_function_add_parameter(f, text.Ptr)
 	C.duckdb_aggregate_function_set_return_type(f, text.Ptr)

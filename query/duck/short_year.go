@@ -3,6 +3,7 @@ package duck
 /*
 #include <stdlib.h>
 
+void dorisgo_free(void *);
 void dorisgo_connection_bind(void *);
 void *dorisgo_connection_copy(void *);
 */
@@ -59,7 +60,7 @@ func dorisgo_connection_bind(info unsafe.Pointer) {
 	mapping.ScalarFunctionGetClientContext(bind, &client)
 	defer mapping.DestroyClientContext(&client)
 	id := mapping.ClientContextGetConnectionId(client)
-	mapping.ScalarFunctionSetBindData(bind, dorisgo_connection_copy(unsafe.Pointer(&id)), C.free)
+	mapping.ScalarFunctionSetBindData(bind, dorisgo_connection_copy(unsafe.Pointer(&id)), C.dorisgo_free)
 	mapping.ScalarFunctionSetBindDataCopy(bind, C.dorisgo_connection_copy)
 }
 

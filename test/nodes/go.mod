@@ -1,3 +1,3 @@
 module dorisgo/test/nodes
 
-go 1.26.8
+go 1.27

@@ -1,6 +1,6 @@
 module dorisgo/test/promql
 
-go 1.26.8
+go 1.27
 
 require (
 	dorisgo v0.0.0

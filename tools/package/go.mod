@@ -1,6 +1,6 @@
 module dorisgo/tools/package
 
-go 1.26.8
+go 1.27
 
 tool github.com/goreleaser/nfpm/v2/cmd/nfpm
 

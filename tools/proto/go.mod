@@ -1,6 +1,6 @@
 module dorisgo/tools/proto
 
-go 1.26.8
+go 1.27
 
 tool (
 	github.com/bufbuild/buf/cmd/buf

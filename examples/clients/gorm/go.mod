@@ -1,6 +1,6 @@
 module dorisgo/examples/clients/gorm
 
-go 1.26
+go 1.27
 
 require (
 	gorm.io/driver/mysql v1.6.0

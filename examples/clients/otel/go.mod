@@ -1,6 +1,6 @@
 module dorisgo/examples/clients/otel
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/open-telemetry/opentelemetry-collector-contrib/exporter/dorisexporter v0.146.0

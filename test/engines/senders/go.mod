@@ -1,6 +1,6 @@
 module dorisgo/test/engines/senders
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/influxdata/influxdb-client-go/v2 v2.14.0
