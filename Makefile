@@ -258,7 +258,7 @@ lint lint-promql: export GOLANGCI_LINT_CACHE = $(or $(XDG_CACHE_HOME),$(HOME)/.c
 # golangci-lint opens sources by the paths in cgo's cached output, which may be those of another
 # checkout (see VET). So each checkout has a flag that only changes cgo's cache key.
 lint lint-promql: GOFLAGS += $(foreach package,dorisgo/query/duck/... dorisgo/cmd/dorisgo,-gcflags=$(package)=-D=$(shell pwd | cksum | cut -d' ' -f1))
-## lint: golangci-lint, ruff and mypy at the versions pinned in tools/lint, shellcheck, javac, and tsc and eslint for the web page.
+## lint: golangci-lint, ruff, mypy, tsc and eslint at the versions pinned in tools/lint, shellcheck and javac.
 lint:
 	./tools/provide golangci-lint
 	./tools/lint/prune-cache.sh

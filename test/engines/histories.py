@@ -51,7 +51,10 @@ def agree(reader, cursor, db, where=""):
     got_names, rows = reader.read(db, where)
     # Trino has only names in lower case.
     assert got_names in (names, [n.lower() for n in names]), f"the columns are {got_names}, want {names}"
-    got, want = (Counter(tuple(map(canonical, row, types)) for row in side) for side in (rows, cursor.fetchall()))
+    got, want = (
+        Counter(tuple(canonical(value, kind) for value, kind in zip(row, types, strict=True)) for row in side)
+        for side in (rows, cursor.fetchall())
+    )
     assert got == want, f"WHERE {where or 'true'} has {list(got - want)!s:.1500} and lacks {list(want - got)!s:.1500}"
     return want.total()
 

@@ -54,7 +54,7 @@ export const fieldsOf = (columns, row) => columns.flatMap(({name: column, type},
 function members(column, json) {
   try {
     JSON.parse(json);
-  } catch (_) {
+  } catch {
     return null; // such as a MAP whose keys are numbers
   }
   const tokens = [...json.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]]|[^\s"{}[\],:]+/g)];

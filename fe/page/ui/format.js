@@ -21,7 +21,7 @@ export const clock = ms => zoneClock.format(new Date(ms));
 export function setZone(timeZone) {
   try {
     zoneClock = new Intl.DateTimeFormat('en', {...clockParts, timeZone});
-  } catch (_) {
+  } catch {
     zoneClock = utcClock;
   }
 }
