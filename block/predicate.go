@@ -1,6 +1,7 @@
 package block
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 	"sort"
@@ -22,6 +23,9 @@ const (
 	GreaterEqual
 	IsNull
 	NotNull
+	// Paired follows an In, and has a value for each of that term's, which may then repeat. A row passes
+	// if its values in the two columns are one of those pairs, which are in ascending order.
+	Paired
 )
 
 // Term is a test of one column. NULL passes only IsNull.
@@ -45,12 +49,38 @@ func AllRows() Predicate {
 	return Predicate{{Column: absent, Op: IsNull, Values: New([]value.Type{absent.Type})}}
 }
 
-// Passes tests a value of c, which has the type of Values.
+// InPairs matches the rows whose values in two columns are a row of pairs.
+func InPairs(first, second value.Column, pairs *Block) Predicate {
+	order := pairs.SortPermutation([]int{0, 1})
+	values := func(i int) *Block {
+		b := New([]value.Type{pairs.Col(i).Type()})
+		b.Col(0).Gather(pairs.Col(i), order)
+		b.EndRows(len(order))
+		return b
+	}
+	return Predicate{{Column: first, Op: In, Values: values(0)}, {Column: second, Op: Paired, Values: values(1)}}
+}
+
+// compare orders a value of c, which is not NULL, and one of the term's.
+func (t *Term) compare(c *Column, row, i int) int {
+	return value.Compare(c.typ, c.Raw(row), t.Values.Col(0).Raw(i))
+}
+
+// passesPair tests a Paired term on c. The row has passed the term before it, in, on the column before.
+func (t *Term) passesPair(in *Term, before, c *Column, row int) bool {
+	if c.IsNull(row) {
+		return false
+	}
+	_, found := sort.Find(t.Values.Rows(), func(i int) int { return cmp.Or(in.compare(before, row, i), t.compare(c, row, i)) })
+	return found
+}
+
+// Passes tests a value of c, which has the type of Values. The term is not Paired.
 func (t *Term) Passes(c *Column, row int) bool {
 	if c.IsNull(row) {
 		return t.Op == IsNull
 	}
-	compare := func(i int) int { return value.Compare(c.typ, c.Raw(row), t.Values.Col(0).Raw(i)) }
+	compare := func(i int) int { return t.compare(c, row, i) }
 	switch t.Op {
 	case In, NotIn:
 		_, found := sort.Find(t.Values.Rows(), compare)
@@ -72,12 +102,19 @@ func (b *Block) Matched(have []value.Column, predicates []Predicate) ([]bool, er
 	matched := make([]bool, b.rows)
 	for _, p := range predicates {
 		rows := b.SortPermutation(nil)
-		for _, t := range p {
+		var before *Column
+		for n, t := range p {
 			tested, err := b.Project(have, []value.Column{t.Column})
 			if err != nil {
 				return nil, err
 			}
-			rows = slices.DeleteFunc(rows, func(i int32) bool { return !t.Passes(tested.Col(0), int(i)) })
+			rows = slices.DeleteFunc(rows, func(i int32) bool {
+				if t.Op == Paired {
+					return !t.passesPair(&p[n-1], before, tested.Col(0), int(i))
+				}
+				return !t.Passes(tested.Col(0), int(i))
+			})
+			before = tested.Col(0)
 		}
 		for _, i := range rows {
 			matched[i] = true
@@ -158,7 +195,8 @@ func DecodePredicate(src []byte) (p Predicate, err error) {
 		if src, err = DecodeAppend(t.Values, src); err != nil {
 			return nil, err
 		}
-		if t.Op < In || t.Op > NotNull || (t.Values.Rows() == 0) != (t.Op >= IsNull) {
+		follows := len(p) > 0 && p[len(p)-1].Op == In && p[len(p)-1].Values.Rows() == t.Values.Rows()
+		if t.Op < In || t.Op > Paired || (t.Values.Rows() == 0) != (t.Op == IsNull || t.Op == NotNull) || t.Op == Paired && !follows {
 			return nil, corrupt("a predicate has operator %d with %d values", t.Op, t.Values.Rows())
 		}
 		p = append(p, t)

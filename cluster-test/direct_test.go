@@ -9,6 +9,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"net/http"
+	"strings"
 	"time"
 )
 
@@ -23,7 +24,7 @@ type directProtocol struct {
 
 var directProtocols = []directProtocol{
 	{"/write?db=direct", "", "id FROM points", func(id int64, at time.Time) []byte {
-		return fmt.Appendf(nil, "points id=%di %d", id, at.UnixNano())
+		return fmt.Appendf(nil, "points id=%di %d\n", id, at.UnixNano())
 	}},
 	{"/elasticsearch/direct/documents/_bulk", "application/x-ndjson", "message AS id FROM documents", func(id int64, at time.Time) []byte {
 		return fmt.Appendf(nil, "{\"index\":{}}\n{\"@timestamp\":%q,\"message\":\"%d\"}\n", at.Format(time.RFC3339Nano), id)
@@ -45,7 +46,7 @@ func remoteWrite(id int64, at time.Time) []byte {
 }
 
 // loadDirect sends rows as a shipper does: the same bytes, to any frontend, until it has an answer. It takes every
-// fifth answer for lost.
+// fifth answer for lost. Influx lines get a newer one at each retry, as from Telegraf.
 func (w *workload) loadDirect(ctx context.Context, c *cluster, p directProtocol, r *rand.Rand, id int64) {
 	client, pace := c.http(), time.NewTicker(200*time.Millisecond)
 	defer client.CloseIdleConnections()
@@ -57,17 +58,24 @@ func (w *workload) loadDirect(ctx context.Context, c *cluster, p directProtocol,
 		}
 	}
 	for ctx.Err() == nil {
-		id++
-		e, start := &entry{mode: "direct", first: id, rows: 1}, time.Now()
-		body := p.body(id, start.Truncate(time.Microsecond).Add(time.Nanosecond))
-		w.direct.add(e)
-		err := errors.New("not sent")
+		var entries []*entry
+		var body []byte
+		start, err := time.Now(), errors.New("not sent")
 		for ; err != nil && ctx.Err() == nil; <-pace.C {
+			if body == nil || strings.HasPrefix(p.path, "/write") {
+				id++
+				e := &entry{mode: "direct", first: id, rows: 1}
+				w.direct.add(e)
+				entries = append(entries, e)
+				body = append(body, p.body(id, time.Now().Truncate(time.Microsecond).Add(time.Nanosecond))...)
+			}
 			if err = p.post(ctx, client, body); err == nil && r.IntN(5) == 0 {
 				err = errors.New("the answer is lost")
 			}
 		}
-		w.direct.done(e, 0, err)
+		for _, e := range entries {
+			w.direct.done(e, 0, err)
+		}
 		w.done(&entry{mode: "direct"}, time.Since(start), err)
 	}
 }

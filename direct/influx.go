@@ -47,7 +47,11 @@ var precisions = map[string]time.Duration{
 func influxWrite(parameter string) func(*http.Request, *bepb.DirectHead) error {
 	return func(r *http.Request, h *bepb.DirectHead) error {
 		query := r.URL.Query()
-		h.Db, _, _ = strings.Cut(query.Get(parameter), "/") // a retention policy may follow
+		db, policy, _ := strings.Cut(query.Get(parameter), "/")
+		if policy = cmp.Or(policy, query.Get("rp")); policy != "autogen" {
+			h.Policy = []byte(policy)
+		}
+		h.Db = db
 		if h.Option = query.Get("precision"); h.Db == "" {
 			return invalid("the parameter %s must name a database", parameter)
 		}
@@ -60,7 +64,7 @@ func decodeInflux(h *bepb.DirectHead, b *record.Batch) error {
 	if !ok {
 		return invalid("invalid precision %.20q: use ns, us, ms, s, m or h", h.Option)
 	}
-	return influx.Decode(b, unit, time.Now())
+	return influx.Decode(b, h.Policy, unit, time.Now())
 }
 
 func answerInflux(h *bepb.DirectHead, b *record.Batch) *bepb.DirectReply {

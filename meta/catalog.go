@@ -256,6 +256,7 @@ type Properties struct {
 	SeriesKey                string // the tags and then the time, as prop.JoinNames lists them
 	StoragePolicy            string
 	SplitVariants            bool
+	MergePoints              bool
 	Dynamic                  Dynamic `wire:",omitzero"`
 	BadRows                  BadRows `wire:",omitzero"`
 }

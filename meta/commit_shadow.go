@@ -93,7 +93,7 @@ func (s *State) commitCopy(t *txn.Txn, c *CommitTxn) (*txn.Txn, error) {
 	}
 	table := s.PartitionTable(sh.ID)
 	t, err := s.book.Commit(&txn.Commit{
-		TxnID: c.TxnID, Owner: c.Owner, Partitions: s.present(c.Partitions), LoadedRows: c.LoadedRows, Oldest: table.Keys != DuplicateKeys, WallMs: c.WallMs,
+		TxnID: c.TxnID, Owner: c.Owner, Partitions: s.present(c.Partitions), LoadedRows: c.LoadedRows, Oldest: table.Keys != DuplicateKeys || table.Props.MergePoints, WallMs: c.WallMs,
 	}, placement{s})
 	if err != nil || c.Copied.More {
 		return t, err

@@ -306,6 +306,9 @@ func (s *State) MayPropose(c Command) error {
 	if s.featureLevel < 4 && t != nil && t.Props.Dynamic.Unit != "" && t.Props.Dynamic.End == 0 {
 		return doriserr.New(doriserr.Unsupported, "dynamic_partition.end = 0 needs feature level 4, and this cluster is at %d: finish its upgrade", s.featureLevel)
 	}
+	if s.featureLevel < RetryLevel && t != nil && t.Props.MergePoints {
+		return doriserr.New(doriserr.Unsupported, "merge_points needs feature level %d, and this cluster is at %d: finish its upgrade", RetryLevel, s.featureLevel)
+	}
 	if s.featureLevel < SplitLevel && t != nil && t.Props.SplitVariants {
 		return doriserr.New(doriserr.Unsupported, "split_variants needs feature level %d, and this cluster is at %d: finish its upgrade", SplitLevel, s.featureLevel)
 	}

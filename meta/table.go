@@ -6,9 +6,10 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/value"
 )
 
-// The hidden columns of UNIQUE KEY tables. They follow all others.
+// The hidden columns of UNIQUE KEY tables. They follow all others, as value.PointColumn does.
 const (
 	DeleteSignColumn = "__DORIS_DELETE_SIGN__"
 	SequenceColumn   = "__DORIS_SEQUENCE_COL__"
@@ -32,9 +33,11 @@ func (t *Table) GroupInterval() time.Duration {
 	return time.Duration(t.Props.GroupCommitIntervalMs) * time.Millisecond
 }
 
-// Ordered reports whether the order of writes decides between the rows of a key. It
+// Ordered reports whether the order of writes decides between the rows of a key or a point. It
 // never changes, so it includes AGGREGATE KEY tables that do not Replace yet.
-func (t *Table) Ordered() bool { return t.Keys != DuplicateKeys && t.Sequence() == "" }
+func (t *Table) Ordered() bool {
+	return t.Keys != DuplicateKeys && t.Sequence() == "" || t.Props.MergePoints
+}
 
 // Replaces reports whether the table has a REPLACE or REPLACE_IF_NOT_NULL column.
 func (t *Table) Replaces() bool {
@@ -42,9 +45,9 @@ func (t *Table) Replaces() bool {
 }
 
 // HashColumns are the indexes of the columns that choose a row's bucket, none if chance does.
-// The rows of an AGGREGATE KEY must meet in one tablet even if the table is distributed at random.
+// The rows of an AGGREGATE KEY or a point must meet in one tablet even if the table is distributed at random.
 func (t *Table) HashColumns() []int {
-	if len(t.DistCols) == 0 && t.Keys == AggregateKeys {
+	if len(t.DistCols) == 0 && (t.Keys == AggregateKeys || t.Props.MergePoints) {
 		return t.KeyColumns()
 	}
 	return t.DistCols
@@ -67,6 +70,9 @@ func (t *Table) inRowStore(i int) bool {
 // Visible are the columns without the hidden ones.
 func (t *Table) Visible() []Column {
 	n := len(t.Columns)
+	if n > 0 && t.Props.MergePoints && t.Columns[n-1].Name == value.PointColumn {
+		n--
+	}
 	for t.Keys == UniqueKeys && n > 0 && (t.Columns[n-1].Name == DeleteSignColumn || t.Columns[n-1].Name == SequenceColumn) {
 		n--
 	}

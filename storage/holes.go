@@ -7,7 +7,6 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"dorisgo/storage/pk"
 	"dorisgo/storage/record"
 	"dorisgo/storage/replica"
 )
@@ -108,7 +107,7 @@ func (p *partition) decideLate(u upserts, t *replica.Replica, version int64, ent
 	tx := p.e.lockTxn(entry.TxnID)
 	rowsets, ok := tx.named(t, entry.Rowsets)
 	tx.unlock()
-	if !ok || !pk.Unique(rowsets[0].Columns) {
+	if !ok || !replacesRows(rowsets[0]) {
 		return nil
 	}
 	hole := t.Hole()

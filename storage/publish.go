@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -66,7 +67,7 @@ func (e *Engine) Publish(ctx context.Context, order Publish) ([]Hole, error) {
 	part.indexMu.Lock()
 	defer part.indexMu.Unlock()
 	start := time.Now()
-	u, pool, err := p.decideInPool(ctx, p.uniqueRowsets())
+	u, pool, err := p.decideInPool(ctx, p.replacingRowsets())
 	if err != nil {
 		return nil, err
 	}
@@ -128,8 +129,10 @@ func (p *publisher) apply(steps []*publishStep, u upserts) error {
 		}
 	}
 	p.part.advance()
-	for t := range u {
-		t.WantMerges() // they stop at the published version
+	for t, decided := range u {
+		if decided.Publish != nil {
+			t.WantMerges() // they stop at the published version
+		}
 	}
 	return p.removeLeftovers(tx)
 }
@@ -267,51 +270,61 @@ func (p *publisher) applyOn(s *publishStep, tx *txn, u upserts) error {
 
 // publish adds to a batch that rowsets become live at a version. Those of a tablet are next to each other.
 func (tx *txn) publish(b *record.Batch, rowsets []*pendingRowset, version, countsAs int64, u upserts) {
-	nodes := make([]*tablet.Rowset, len(rowsets))
-	for i, rs := range rowsets {
-		node := &tablet.Rowset{Record: rs.Record}
-		node.Start, node.End, node.Seq = version, version, uint32(i)
+	for len(rowsets) > 0 {
+		t, n := rowsets[0].tablet, 1
+		for n < len(rowsets) && rowsets[n].tablet == t {
+			n++
+		}
+		tx.publishTablet(b, rowsets[:n], version, countsAs, cmp.Or(u[t], &upsert{}))
+		rowsets = rowsets[n:]
+	}
+}
+
+func (tx *txn) publishTablet(b *record.Batch, rowsets []*pendingRowset, version, countsAs int64, decided *upsert) {
+	t := rowsets[0].tablet
+	if decided.Publish != nil {
+		b.Check(decided.Finish(b))
+		b.Then(func() { t.NoteKeys(decided.Grown()) })
+	}
+	var nodes []*tablet.Rowset
+	if decided.whole != nil {
+		nodes = decided.whole.Parts
+		b.Check(decided.whole.Commit(b.Batch))
+	} else {
+		nodes = nodesOf(rowsets)
+	}
+	for _, rs := range rowsets {
+		b.RemovePending(&rs.Record)
+		replaced := decided.whole != nil && !slices.ContainsFunc(nodes, func(node *tablet.Rowset) bool { return node.ID == rs.ID })
+		if replaced {
+			b.RemoveData(&rs.Record)
+			b.Then(func() { t.Store.RemoveOnceDurable(&rs.Record) })
+		}
+	}
+	for i, node := range nodes {
+		node.Start, node.End = version, version
+		node.Seq = uint32(i) // in a UNIQUE tablet it is part of the rows' addresses, on which replicas agree
 		if node.Unfolded() {
 			node.CountsAs = countsAs
 		}
-		// In a UNIQUE tablet Seq is part of the rows' addresses, on which replicas agree.
-		if p := u[rs.tablet]; p != nil && i > 0 && rowsets[i-1].tablet == rs.tablet {
-			node.Seq = nodes[i-1].Seq + 1
-		} else if p != nil {
-			node.Seq = 0
-			b.Check(p.Finish(b))
-			b.Then(func() { rs.tablet.NoteKeys(p.Grown()) })
-		}
-		if rs.Partial() {
-			whole := u[rs.tablet].whole
-			node = whole.Parts[node.Seq]
-			if node.Seq == 0 {
-				b.Check(whole.Commit(b.Batch))
-			}
-			b.RemoveData(&rs.Record)
-		}
-		nodes[i] = node
-		b.RemovePending(&rs.Record)
-		b.PutLive(rs.tablet.Record().Gen, &node.Record)
+		b.PutLive(t.Record().Gen, &node.Record)
 	}
-	b.Then(func() { b.Check(tx.published(rowsets, nodes)) })
+	b.Then(func() {
+		for _, rs := range rowsets {
+			delete(tx.rowsets, rs.ID)
+		}
+		if err := t.Add(nodes...); err != nil {
+			b.Check(t.Root.Fail(err.Error()))
+		} else if decided.published != nil {
+			decided.published()
+		}
+	})
 }
 
-// published takes rowsets whose publish was applied into their tablets.
-func (tx *txn) published(rowsets []*pendingRowset, nodes []*tablet.Rowset) error {
-	first := 0
+func nodesOf(rowsets []*pendingRowset) []*tablet.Rowset {
+	nodes := make([]*tablet.Rowset, len(rowsets))
 	for i, rs := range rowsets {
-		delete(tx.rowsets, rs.ID)
-		if rs.Partial() {
-			rs.tablet.Store.RemoveOnceDurable(&rs.Record)
-		}
-		if i+1 < len(rowsets) && rowsets[i+1].tablet == rs.tablet {
-			continue
-		}
-		if err := rs.tablet.Add(nodes[first : i+1]...); err != nil {
-			return rs.tablet.Root.Fail(err.Error())
-		}
-		first = i + 1
+		nodes[i] = &tablet.Rowset{Record: rs.Record}
 	}
-	return nil
+	return nodes
 }

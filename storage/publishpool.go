@@ -78,10 +78,10 @@ func (p *publisher) decideInPool(ctx context.Context, work [][]*pendingRowset) (
 	}
 }
 
-// heldBytes estimates what passes through memory when a rowset of a UNIQUE tablet is published.
+// heldBytes estimates what passes through memory when a rowset that replacesRows is published.
 func heldBytes(rs *pendingRowset) int64 {
-	if rs.Kind == rowset.File && !rs.Partial() && !pk.HasRowStore(rs.Columns) {
-		return 0 // only keys, a block at a time
+	if rs.Kind == rowset.File && !rs.Partial() && !pk.HasRowStore(rs.Columns) || rowio.HasPoints(rs.Columns) {
+		return 0 // only keys, a block at a time; repeated points take a step
 	}
 	perRow := int64(changeBytes)
 	if rs.Partial() {

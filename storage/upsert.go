@@ -39,13 +39,16 @@ func indexBytes(rs *rowset.Record) int64 {
 	return 2 * (25*rs.Rows + min(keyBytes*rs.Rows, rs.Bytes) + stored)
 }
 
-// upserts are what one version does to the indexes of UNIQUE tablets.
+// upserts are what one version does to the older rows of UNIQUE tablets, and of tablets of points.
 type upserts map[*replica.Replica]*upsert
 
 type upsert struct {
+	// Publish is nil in a tablet of points.
 	*pk.Publish
-	// whole is nil unless the version is a partial update.
+	// whole is nil unless the version is a partial update, or has points.
 	whole *rowio.Completion
+	// published, unless it is nil, is called once the version is live.
+	published func()
 	// work is the publishWork of its rowsets.
 	work int64
 }
@@ -67,7 +70,9 @@ func (u upserts) newCompletion(e *Engine, t *replica.Replica) *rowio.Completion 
 // rowBytes is the size of the rows that wait in memory for the row stores.
 func (u upserts) rowBytes() (n int) {
 	for _, p := range u {
-		n += p.RowBytes()
+		if p.Publish != nil {
+			n += p.RowBytes()
+		}
 	}
 	return n
 }
@@ -75,7 +80,7 @@ func (u upserts) rowBytes() (n int) {
 // batchBytes estimates what they add to the batch of a root.
 func (u upserts) batchBytes(r *disk.Root) (n int) {
 	for t, p := range u {
-		if t.Root == r {
+		if t.Root == r && p.Publish != nil {
 			n += p.BatchBytes()
 		}
 	}
@@ -97,15 +102,20 @@ func (p *upsert) close() {
 	}
 }
 
-// uniqueRowsets are those that a publish enters into key indexes, by tablet. part.indexMu is held.
-func (p *publisher) uniqueRowsets() (work [][]*pendingRowset) {
+// replacesRows reports whether the publish of a rowset has to look at the older rows.
+func replacesRows(rs *pendingRowset) bool {
+	return pk.Unique(rs.Columns) || rowio.HasPoints(rs.Columns)
+}
+
+// replacingRowsets are those of a publish, by tablet. part.indexMu is held.
+func (p *publisher) replacingRowsets() (work [][]*pendingRowset) {
 	if p.Version != p.part.published.Load()+1 {
 		return nil
 	}
 	tx := p.e.lockTxn(p.TxnID)
 	for _, named := range p.Tablets {
 		rs := tx.rowsets[named.RowsetID]
-		if rs == nil || !pk.Unique(rs.Columns) || rs.PartitionID != p.part.id || !rs.tablet.Record().Takes(p.Version) {
+		if rs == nil || !replacesRows(rs) || rs.PartitionID != p.part.id || !rs.tablet.Record().Takes(p.Version) {
 			continue
 		}
 		if rowsets, _ := tx.named(rs.tablet, p.Tablets); len(rowsets) > 0 && rowsets[0] == rs {
@@ -156,17 +166,66 @@ func (p *publisher) decideEarly(work [][]*pendingRowset, allowed *int) (upserts,
 // fifth of the work for a row, so one after the other they would hold a table to five cores.
 const tabletsAtOnce = 4
 
-// decide adds to u what the rowsets of one tablet do to its index, unless u has that.
+// decide adds to u what the rowsets of one tablet do to its older rows, unless u has that.
 // It reports false if one of them or the index is damaged, so that the tablet lacks the version. The
 // partition's indexMu is held. allowed is rowio.Completion.Allowed.
 func (u upserts) decide(e *Engine, rowsets []*pendingRowset, version int64, entry *record.Entry, allowed *int) (bool, error) {
-	if len(rowsets) == 0 || !pk.Unique(rowsets[0].Columns) || u[rowsets[0].tablet] != nil {
+	if len(rowsets) == 0 || !replacesRows(rowsets[0]) || u[rowsets[0].tablet] != nil {
 		return true, nil
 	}
-	t, rows, work := rowsets[0].tablet, int64(0), int64(0)
+	t, decided := rowsets[0].tablet, &upsert{}
+	var err error
+	if pk.Unique(rowsets[0].Columns) {
+		err = u.indexKeys(e, decided, rowsets, version, entry, allowed)
+	} else {
+		err = u.mergePoints(e, decided, rowsets, version, entry)
+	}
+	if err != nil {
+		decided.close()
+	}
+	if d, ok := errors.AsType[*rowio.DamageError](err); ok {
+		t.MarkDamaged(d.Rowset) // if it is an older one, heal takes it from here
+		e.opts.Logger.Error("cannot publish a damaged rowset", "tablet_id", t.TabletID, "version", version, "err", err)
+		return false, nil
+	}
+	if errors.Is(err, keyrun.ErrDamaged) && t.KeyDamage() != nil {
+		return false, nil //nolint:nilerr // checkKeys reports it
+	}
+	if err != nil {
+		return false, fmt.Errorf("cannot publish version %d of tablet %d: %w", version, t.TabletID, err)
+	}
+	u[t] = decided
+	return true, nil
+}
+
+// mergePoints is decide for a tablet of points.
+func (u upserts) mergePoints(e *Engine, decided *upsert, rowsets []*pendingRowset, version int64, entry *record.Entry) error {
+	t := rowsets[0].tablet
+	var before *replica.View
+	open := func() rowio.Reader {
+		if before == nil {
+			before = t.ViewLive()
+		}
+		return before.Reader
+	}
+	decided.whole = u.newCompletion(e, t)
+	oldest := entry.CountsAs == 1 // version 1 is empty
+	err := decided.whole.MergePoints(forPublish(context.Background()), t.Series(), open, nodesOf(rowsets), version, oldest)
+	if before == nil {
+		return err
+	}
+	if hasDelete := slices.ContainsFunc(rowsets, func(rs *pendingRowset) bool { return rs.Delete != nil }); !hasDelete && decided.whole.Hit != nil {
+		decided.published = func() { t.NoteClean(&before.Reader, decided.whole.Hit, version) }
+	}
+	return errors.Join(err, before.Close())
+}
+
+// indexKeys is decide for a UNIQUE tablet.
+func (u upserts) indexKeys(e *Engine, decided *upsert, rowsets []*pendingRowset, version int64, entry *record.Entry, allowed *int) error {
+	t, rows := rowsets[0].tablet, int64(0)
 	for _, rs := range rowsets {
 		rows += rs.Rows
-		work += publishWork(&rs.Meta)
+		decided.work += publishWork(&rs.Meta)
 	}
 	p, err := t.PublishKeys(pk.Version{Number: version, CountsAs: entry.CountsAs, Forget: entry.Forget}, rows)
 	if err == nil { // the tablets of a version share one batch
@@ -192,23 +251,8 @@ func (u upserts) decide(e *Engine, rowsets []*pendingRowset, version int64, entr
 	if err == nil && u.rowBytes()+p.RowBytes() > rowio.StepBytes {
 		err = p.WriteAhead() // or a version would hold rows for each of its tablets
 	}
-	decided := &upsert{p, whole, work}
-	if err != nil {
-		decided.close()
-	}
-	if d, ok := errors.AsType[*rowio.DamageError](err); ok {
-		t.MarkDamaged(d.Rowset) // if it is an older one, which a partial update reads, heal takes it from here
-		e.opts.Logger.Error("cannot publish a damaged rowset", "tablet_id", t.TabletID, "version", version, "err", err)
-		return false, nil
-	}
-	if errors.Is(err, keyrun.ErrDamaged) && t.KeyDamage() != nil {
-		return false, nil //nolint:nilerr // checkKeys reports it
-	}
-	if err != nil {
-		return false, fmt.Errorf("cannot publish version %d of tablet %d: %w", version, t.TabletID, err)
-	}
-	u[t] = decided
-	return true, nil
+	decided.Publish, decided.whole = p, whole
+	return err
 }
 
 type publishKey struct{}

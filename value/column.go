@@ -2,6 +2,9 @@ package value
 
 import "slices"
 
+// PointColumn is the hidden last column of a table with merge_points. Together with the time, it identifies a point.
+const PointColumn = "__DORIS_POINT__"
+
 // Column is a column as rows are written and read with it: in the WAL, in
 // rowsets, in Parquet files, between backends and in queries.
 type Column struct {

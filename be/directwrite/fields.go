@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -26,6 +27,8 @@ type fieldFiller struct {
 	timeAt int
 	zone   *time.Location
 	local  [len("2006-01-02 15:04:05.000000")]byte
+	// point is the buffer for the field of value.PointColumn.
+	point [len("-9223372036854775808")]byte
 }
 
 // maxFixedBytes is the size of the largest value that is not a text.
@@ -69,6 +72,9 @@ func (f *fieldFiller) fill(row *record.Row) (reason string) {
 		if len(f.fields[at]) > record.ExactDigits && f.table.Columns[v.Column].Role == record.Field && v.Kind.Rounds(f.fields[at], f.columns[at].Type) {
 			return fmt.Sprintf("column_name[%s], field type conflict: the column is DOUBLE, which would round the integer %.40s", f.columns[at].Name, f.fields[at])
 		}
+	}
+	if len(f.fields) > len(f.columns) && f.mergesPoints() && !row.Untimed {
+		f.fields[len(f.columns)] = strconv.AppendInt(f.point[:0], row.PointID(), 10)
 	}
 	f.size = size
 	if size > f.maxRowBytes { // the row would fail the whole load

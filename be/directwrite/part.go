@@ -65,6 +65,9 @@ func (p *tablePart) readsTable() bool {
 	return p.key.HasID && p.stored.Keys == meta.UniqueKeys && p.mayLease() && (p.table.Has(record.Create) || p.table.Has(record.Update))
 }
 
+// mergesPoints reports whether the part's rows replace the stored ones of the same series and time.
+func (p *tablePart) mergesPoints() bool { return p.table.Layout.Points && p.stored.Props.MergePoints }
+
 func (p *tablePart) mayLease() bool { return p.s.writer.Sink.FeatureLevel() >= write.LeaseLevel }
 
 // asRetryable gives err a kind for which the client is told to retry, unless its token belongs to other rows.
@@ -196,6 +199,7 @@ func (p *tablePart) request(mostColumns int, claims bool) *fepb.EnsureTableReque
 	r := &fepb.EnsureTableRequest{
 		User: h.User, Client: h.Client, Db: h.Db, Table: t.Name, Sent: t.Sent,
 		KeyColumns: int32(t.Layout.Key), Time: t.Layout.Time, Searched: t.Layout.Searched, Indexed: t.Layout.Indexed, Series: t.Layout.Series, Hashed: t.Layout.Hashed,
+		Points: t.Layout.Points,
 	}
 	for i, c := range t.Columns {
 		if !used[i] {

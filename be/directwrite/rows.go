@@ -47,6 +47,11 @@ type partSource struct {
 func (d *partSource) Map(ctx context.Context, l *ingest.Load) (*load.Mapping, error) {
 	return l.NewMapping(ctx, d.kept, func(o load.MappingOptions) (*load.Mapping, error) {
 		o.Strict = true
+		if t := l.Plan.Table; t.Props.MergePoints { // the hidden one too
+			for i := range t.Columns {
+				o.Columns = append(o.Columns, t.Columns[i].Name)
+			}
+		}
 		return load.NewMapping(l.Plan.Table, o)
 	})
 }

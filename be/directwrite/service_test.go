@@ -205,7 +205,7 @@ func TestWrite(t *testing.T) {
 		w := write.NewWriter(write.Options{Tables: &write.Resolver{Catalog: catalog.New()}, Sink: &sink.Sink{}})
 		err := NewService(ingest.NewPipeline(ingest.Config{Tables: f, Store: f, Logger: slog.Default()}), w, 0).Write(t.Context(), &Request{
 			Head: &bepb.DirectHead{User: tt.user, Mode: tt.mode, Length: int64(len(tt.body))}, Body: strings.NewReader(tt.body),
-			Decode: func(b *record.Batch) error { return influx.Decode(b, time.Second, time.Now()) },
+			Decode: func(b *record.Batch) error { return influx.Decode(b, nil, time.Second, time.Now()) },
 			Done: func(b *record.Batch) {
 				bad, _ := b.Bad()
 				outcome = fmt.Sprint(bad, " bad ", b.Err())

@@ -150,7 +150,7 @@ func (from sender) write(ctx context.Context, s *Service, port int) (a answer) {
 	err := s.Write(ctx, &Request{
 		Head:   &bepb.DirectHead{User: cmp.Or(from.user, "root"), Client: from.client(port), Mode: from.mode, Protocol: from.protocol, Length: int64(len(from.body))},
 		Body:   strings.NewReader(from.body),
-		Decode: func(b *record.Batch) error { return influx.Decode(b, time.Nanosecond, time.Now()) },
+		Decode: func(b *record.Batch) error { return influx.Decode(b, nil, time.Nanosecond, time.Now()) },
 		Done: func(b *record.Batch) {
 			for _, row := range b.Rows {
 				a.text += map[bool]string{true: "g", false: "b"}[row.Reason == ""]

@@ -15,7 +15,7 @@ func (p *tablePart) token() write.Token {
 	case p.isSeries():
 	case p.head.Token != 0:
 		return write.Token{Key: p.head.Token, Sum: func() uint32 { return p.derive().Sum }}
-	case p.stored.Keys == meta.UniqueKeys, p.stored.Replaces(): // on, off, on must end as on
+	case p.stored.Keys == meta.UniqueKeys, p.stored.Replaces(), p.mergesPoints(): // on, off, on must end as on
 	case p.s.writer.Sink.FeatureLevel() >= meta.RetryLevel && p.records.ShowsRepeats(p.table, p.stored):
 		return write.Token{Derive: p.derive}
 	}

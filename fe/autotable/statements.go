@@ -82,6 +82,9 @@ func createTable(r *fepb.EnsureTableRequest, db *meta.Database, level uint32) st
 	if r.Series && level >= meta.SeriesLevel {
 		properties = ", " + seriesKey(append(tagsOf(r.Columns), r.Time))
 	}
+	if r.Points && level >= meta.RetryLevel {
+		properties += ", 'merge_points' = 'true'"
+	}
 	if r.Searched != "" && level >= meta.SplitLevel {
 		properties += ", 'split_variants' = 'true'"
 	}

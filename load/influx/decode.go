@@ -16,16 +16,20 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/zeebo/xxh3"
+
 	"dorisgo/load/record"
 )
 
-// layout keeps every point. A key of the tags would make a repeated point replace the first, but
-// senders add tags, and the key of a table cannot grow without rewriting it.
-var layout = &record.Layout{Columns: []record.Column{{Name: "time", Type: "DATETIME(6) NOT NULL"}}, Key: 1, Time: "time", Series: true, Identified: true}
+// layout has no tags in its key: senders add tags, and the key of a table cannot grow without rewriting it.
+var layout = &record.Layout{
+	Columns: []record.Column{{Name: "time", Type: "DATETIME(6) NOT NULL"}}, Key: 1, Time: "time", Series: true, Identified: true, Points: true,
+}
 
 // Decode reads the body of a batch. Timestamps count in unit. A line without one gets now, cut to that unit.
-func Decode(b *record.Batch, unit time.Duration, now time.Time) error {
-	p := parser{b: b, rest: b.Body(), unit: int64(unit), now: now.Truncate(unit).UnixMicro(), allUTF8: utf8.Valid(b.Body())}
+// The points of different retention policies are different.
+func Decode(b *record.Batch, policy []byte, unit time.Duration, now time.Time) error {
+	p := parser{b: b, rest: b.Body(), seed: xxh3.Hash(policy), unit: int64(unit), now: now.Truncate(unit).UnixMicro(), allUTF8: utf8.Valid(b.Body())}
 	for {
 		p.rest = bytes.TrimLeft(p.rest, " \t\r\n\x00")
 		line := p.rest
@@ -49,6 +53,8 @@ func Decode(b *record.Batch, unit time.Duration, now time.Time) error {
 type parser struct {
 	b    *record.Batch
 	rest []byte
+	// seed is the hash of a series without tags.
+	seed uint64
 	// unit is in nanoseconds, now in microseconds.
 	unit, now int64
 	// name is the memory for a name that loses its escapes.
@@ -62,10 +68,14 @@ type parser struct {
 func (p *parser) point() (problem string) {
 	name, escaped := p.token(endsMeasurement)
 	p.b.Begin(p.plain(name, escaped, `, ="`), layout)
+	p.b.Open().Series = p.seed
 	for p.skip(',') {
+		tag := p.rest
 		if problem := p.tag(); problem != "" {
 			return problem
 		}
+		// Ids are stored, so this hash must never change. The order of tags does not matter to a sum.
+		p.b.Open().Series += xxh3.Hash(tag[:len(tag)-len(p.rest)])
 	}
 	if !p.skip(' ') {
 		return "missing fields"

@@ -14,7 +14,7 @@ var now = time.Date(2026, 3, 4, 5, 6, 7, 891234567, time.UTC)
 func decoded(t testing.TB, body string, unit time.Duration) *record.Batch {
 	t.Helper()
 	b := recordtest.New(body)
-	if err := Decode(b, unit, now); err != nil {
+	if err := Decode(b, nil, unit, now); err != nil {
 		t.Fatal(err)
 	}
 	return b

@@ -23,7 +23,7 @@ const (
 
 // About what the parts of a batch take of memory, in bytes, with the spare room of their slices.
 const (
-	rowBytes    = 80
+	rowBytes    = 88
 	valueBytes  = 16
 	columnBytes = 112
 )
@@ -46,7 +46,9 @@ type Row struct {
 	// Source is the row as it was sent, or zero if that was not text.
 	Source Text
 	// Micros is its time, since 1970, and Nanos what that leaves of a time in nanoseconds.
-	Micros  int64
+	Micros int64
+	// Series is a hash of what identifies the series of a point.
+	Series  uint64
 	Nanos   uint16
 	Action  Action
 	Outcome Outcome
@@ -59,6 +61,9 @@ type Row struct {
 
 	first, end int32 // of its values
 }
+
+// PointID is the row's value of value.PointColumn. The sum keeps the ids of a series close together, so that they compress well.
+func (r *Row) PointID() int64 { return int64(r.Series + uint64(r.Nanos)) }
 
 // Batch is a decoded body. A decoder calls Begin, Put and End for each row.
 type Batch struct {

@@ -65,6 +65,10 @@ func checkSequenceType(t value.Type) error {
 
 // AddHiddenColumns appends the columns that a new table's model and properties call for.
 func AddHiddenColumns(t *meta.Table) error {
+	if t.Props.MergePoints {
+		t.Columns = append(t.Columns, meta.Column{Name: value.PointColumn, Type: value.Type{Kind: value.BigInt}, Nullable: true})
+		return CheckPoints(t)
+	}
 	if t.Keys != meta.UniqueKeys {
 		return nil
 	}

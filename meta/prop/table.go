@@ -66,6 +66,7 @@ var table = []entry{
 	{name: "row_store_columns", parse: parseRowStoreColumns, show: nonEmpty(func(p *meta.Properties) string { return p.RowStoreColumns })},
 	{name: orientation, parse: parseOrientation},
 	{name: "series_key", mutable: true, parse: parseSeriesKey, show: nonEmpty(func(p *meta.Properties) string { return p.SeriesKey })},
+	{name: "merge_points", parse: parseMergePoints, show: func(t *meta.Table) (string, bool) { return "true", t.Props.MergePoints }},
 	{name: "split_variants", mutable: true, parse: parseSplitVariants, show: func(t *meta.Table) (string, bool) { return "true", t.Props.SplitVariants }},
 	{name: "compaction_policy", mutable: true, parse: parsePolicy, show: showPolicy},
 	{name: "time_series_compaction_goal_size_mbytes", mutable: true, parse: parseGoalSize, show: timeSeriesOnly(func(p *meta.Properties) int64 { return p.TimeSeriesGoalSizeMB })},

@@ -78,11 +78,16 @@ func (b *Book) checkOrder(t *Txn, r *Commit, place CommitPlacement) (*Txn, error
 				return t, waitsFor(t, g)
 			}
 		}
-		return t, nil
+		if !r.Spread {
+			return t, nil
+		}
 	}
 	if t.Barrier == 0 {
 		next := *t
 		next.Barrier = b.nextID
+		if t.HasWAL() {
+			next.Barrier = t.ID // groups commit in the order in which they began
+		}
 		b.replace(t, &next)
 		t = &next
 	}

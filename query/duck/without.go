@@ -23,13 +23,19 @@ func scanWithout(cols []value.Column, f File) string {
 	}
 	for _, p := range f.Without {
 		var terms []string
-		for _, t := range p {
+		var before string
+		for n, t := range p {
 			i := withID(read, t.Column.UniqueID)
 			if i < 0 {
 				i, read = len(read), append(read, t.Column)
 				read[i].Name = fmt.Sprintf("__DORIS_TESTED_%d__", i)
 			}
-			terms = append(terms, termSQL(read[i].Name, t))
+			if t.Op == block.Paired {
+				terms = append(terms, pairsSQL(before, read[i].Name, p[n-1], t))
+			} else {
+				terms = append(terms, termSQL(read[i].Name, t))
+			}
+			before = read[i].Name
 		}
 		kept = append(kept, "("+strings.Join(terms, " AND ")+") IS NOT TRUE")
 	}
@@ -37,16 +43,28 @@ func scanWithout(cols []value.Column, f File) string {
 }
 
 func termSQL(column string, t block.Term) string {
-	typ, test := t.Values.Col(0).Type(), quoteIdent(column)+" "+operators[t.Op]
-	values := make([]string, t.Values.Rows())
+	test := quoteIdent(column) + " " + operators[t.Op]
+	if t.Values.Rows() == 0 {
+		return test
+	}
+	return test + " (" + strings.Join(valuesSQL(t), ", ") + ")"
+}
+
+func pairsSQL(first, second string, in, paired block.Term) string {
+	pairs := valuesSQL(in)
+	for i, v := range valuesSQL(paired) {
+		pairs[i] = "row(" + pairs[i] + ", " + v + ")"
+	}
+	return fmt.Sprintf("row(%s, %s) IN (%s)", quoteIdent(first), quoteIdent(second), strings.Join(pairs, ", "))
+}
+
+func valuesSQL(t block.Term) []string {
+	typ, values := t.Values.Col(0).Type(), make([]string, t.Values.Rows())
 	for i := range values {
 		text := engineText(typ, string(value.AppendText(nil, typ, t.Values.Col(0).Raw(i))))
 		values[i] = fmt.Sprintf("CAST(%s AS %s)", textSQL(text), typ.EngineName())
 	}
-	if len(values) == 0 {
-		return test
-	}
-	return test + " (" + strings.Join(values, ", ") + ")"
+	return values
 }
 
 // textSQL is an expression for any text. A NUL would end the statement.

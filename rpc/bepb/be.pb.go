@@ -1192,7 +1192,9 @@ type DirectHead struct {
 	// sent_db is the sender's name for the database, if that differs from db.
 	SentDb []byte `protobuf:"bytes,9,opt,name=sent_db,json=sentDb,proto3" json:"sent_db,omitempty"`
 	// token is txn.TokenKey of the sender's token, or 0.
-	Token         uint64 `protobuf:"varint,10,opt,name=token,proto3" json:"token,omitempty"`
+	Token uint64 `protobuf:"varint,10,opt,name=token,proto3" json:"token,omitempty"`
+	// policy is the retention policy of Influx lines, empty for the default one.
+	Policy        []byte `protobuf:"bytes,11,opt,name=policy,proto3" json:"policy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1295,6 +1297,13 @@ func (x *DirectHead) GetToken() uint64 {
 		return x.Token
 	}
 	return 0
+}
+
+func (x *DirectHead) GetPolicy() []byte {
+	if x != nil {
+		return x.Policy
+	}
+	return nil
 }
 
 // DirectReply is the HTTP answer to a direct write.
@@ -8369,7 +8378,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x10\n" +
 	"\x03end\x18\x03 \x01(\bR\x03end\x12\x1d\n" +
 	"\n" +
-	"timeout_ms\x18\x04 \x01(\x03R\ttimeoutMs\"\xf3\x01\n" +
+	"timeout_ms\x18\x04 \x01(\x03R\ttimeoutMs\"\x8b\x02\n" +
 	"\n" +
 	"DirectHead\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\tR\bprotocol\x12\x0e\n" +
@@ -8382,7 +8391,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x06option\x18\b \x01(\tR\x06option\x12\x17\n" +
 	"\asent_db\x18\t \x01(\fR\x06sentDb\x12\x14\n" +
 	"\x05token\x18\n" +
-	" \x01(\x04R\x05token\"\xaf\x02\n" +
+	" \x01(\x04R\x05token\x12\x16\n" +
+	"\x06policy\x18\v \x01(\fR\x06policy\"\xaf\x02\n" +
 	"\vDirectReply\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\x05R\x06status\x12!\n" +
 	"\fcontent_type\x18\x02 \x01(\tR\vcontentType\x12\x12\n" +

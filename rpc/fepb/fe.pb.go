@@ -501,7 +501,9 @@ type EnsureTableRequest struct {
 	// hashed names the column that chooses the bucket of a partitioned table. Without it, rows go to random buckets.
 	Hashed string `protobuf:"bytes,12,opt,name=hashed,proto3" json:"hashed,omitempty"`
 	// From feature level 8 on.
-	Unique        bool `protobuf:"varint,13,opt,name=unique,proto3" json:"unique,omitempty"`
+	Unique bool `protobuf:"varint,13,opt,name=unique,proto3" json:"unique,omitempty"`
+	// points gives a new table merge_points.
+	Points        bool `protobuf:"varint,14,opt,name=points,proto3" json:"points,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -623,6 +625,13 @@ func (x *EnsureTableRequest) GetHashed() string {
 func (x *EnsureTableRequest) GetUnique() bool {
 	if x != nil {
 		return x.Unique
+	}
+	return false
+}
+
+func (x *EnsureTableRequest) GetPoints() bool {
+	if x != nil {
+		return x.Points
 	}
 	return false
 }
@@ -7595,7 +7604,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x14AddPartitionsRequest\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\fR\acommand\"*\n" +
 	"\x12AddPartitionsReply\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xe3\x02\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\xfb\x02\n" +
 	"\x12EnsureTableRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06client\x18\x02 \x01(\tR\x06client\x12\x0e\n" +
@@ -7611,7 +7620,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	" \x01(\bR\x06series\x12\x18\n" +
 	"\aindexed\x18\v \x01(\tR\aindexed\x12\x16\n" +
 	"\x06hashed\x18\f \x01(\tR\x06hashed\x12\x16\n" +
-	"\x06unique\x18\r \x01(\bR\x06unique\"\\\n" +
+	"\x06unique\x18\r \x01(\bR\x06unique\x12\x16\n" +
+	"\x06points\x18\x0e \x01(\bR\x06points\"\\\n" +
 	"\fWantedColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x12\n" +

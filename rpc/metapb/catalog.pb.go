@@ -954,6 +954,7 @@ type Properties struct {
 	// From feature level 5 on.
 	StoragePolicy string   `protobuf:"bytes,32,opt,name=storage_policy,json=storagePolicy,proto3" json:"storage_policy,omitempty"`
 	SplitVariants bool     `protobuf:"varint,35,opt,name=split_variants,json=splitVariants,proto3" json:"split_variants,omitempty"`
+	MergePoints   bool     `protobuf:"varint,36,opt,name=merge_points,json=mergePoints,proto3" json:"merge_points,omitempty"`
 	Dynamic       *Dynamic `protobuf:"bytes,100,opt,name=dynamic,proto3" json:"dynamic,omitempty"`
 	BadRows       *BadRows `protobuf:"bytes,140,opt,name=bad_rows,json=badRows,proto3" json:"bad_rows,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1182,6 +1183,13 @@ func (x *Properties) GetStoragePolicy() string {
 func (x *Properties) GetSplitVariants() bool {
 	if x != nil {
 		return x.SplitVariants
+	}
+	return false
+}
+
+func (x *Properties) GetMergePoints() bool {
+	if x != nil {
+		return x.MergePoints
 	}
 	return false
 }
@@ -3863,8 +3871,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\fDefaultValue\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
-	"\x05scale\x18\x03 \x01(\rR\x05scale\"\xfb\n" +
-	"\n" +
+	"\x05scale\x18\x03 \x01(\rR\x05scale\"\x9e\v\n" +
 	"\n" +
 	"Properties\x12'\n" +
 	"\x0freplication_num\x18\x01 \x01(\x05R\x0ereplicationNum\x127\n" +
@@ -3897,7 +3904,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\n" +
 	"series_key\x18\x1f \x01(\tR\tseriesKey\x12%\n" +
 	"\x0estorage_policy\x18  \x01(\tR\rstoragePolicy\x12%\n" +
-	"\x0esplit_variants\x18# \x01(\bR\rsplitVariants\x121\n" +
+	"\x0esplit_variants\x18# \x01(\bR\rsplitVariants\x12!\n" +
+	"\fmerge_points\x18$ \x01(\bR\vmergePoints\x121\n" +
 	"\adynamic\x18d \x01(\v2\x17.dorisgo.metapb.DynamicR\adynamic\x123\n" +
 	"\bbad_rows\x18\x8c\x01 \x01(\v2\x17.dorisgo.metapb.BadRowsR\abadRows\"k\n" +
 	"\aBadRows\x12\x12\n" +

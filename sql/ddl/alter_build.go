@@ -51,6 +51,12 @@ func (a *AlterTable) Build(t *meta.Table, now time.Time) (def *meta.Table, warni
 	if keys == 0 && len(t.KeyColumns()) > 0 && !b.plain {
 		return nil, nil, analysis("No key column left. table[%s]", t.Name)
 	}
+	if err := prop.CheckPoints(&next); err != nil {
+		return nil, nil, err
+	}
+	if next.Props.MergePoints && next.Columns[0].UniqueID != t.Columns[0].UniqueID {
+		return nil, nil, analysis("column %s is the time of the table's points, and must stay its key", t.Columns[0].Name)
+	}
 	if _, err := prop.SeriesKey(&next); err != nil {
 		return nil, nil, err
 	}

@@ -205,6 +205,7 @@ func (c *Clone) Switch(keep, through int64, entries Entries) (bool, error) {
 	}
 	t.graph.Switch(keep, through, c.Rowsets, now)
 	t.rec, t.recorded, t.runs = rec, true, c.Index.Runs
+	t.series = nil
 	t.recount()
 	if c.HasIndex {
 		t.indexGen++

@@ -137,6 +137,8 @@ type Replica struct {
 	runs        *keyrun.Set
 	indexedRows int64
 	indexSize   indexSize
+	// series is nil until a publish of points needs it.
+	series *rowio.SeriesIndex
 	// visibleSince has the visible versions at recent sweeps.
 	visibleSince []visibleAt
 	// marksSwept says that no rowset was removed since the delete marks were last swept.

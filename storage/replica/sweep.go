@@ -12,7 +12,10 @@ import (
 
 // Sweep removes the rowsets that were replaced more than Env.StaleSweep ago and that no view holds, the
 // delete marks of their rows, and the entries of the key index that were replaced as long ago.
-func (t *Replica) Sweep() error { return errors.Join(t.sweepRowsets(), t.sweepMarks(), t.sweepIndex()) }
+func (t *Replica) Sweep() error {
+	t.dropIdleSeries()
+	return errors.Join(t.sweepRowsets(), t.sweepMarks(), t.sweepIndex())
+}
 
 func (t *Replica) sweepRowsets() error {
 	t.mu.Lock()

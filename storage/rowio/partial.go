@@ -19,9 +19,9 @@ import (
 	"dorisgo/value"
 )
 
-// Completion turns the pending rowsets of a partial update into whole ones, which are
-// published in their place. Nothing names them before that, so a publish that is cut
-// off starts over.
+// Completion turns the pending rowsets of a partial update into whole ones, or merges their
+// points. The results are published in their place. Nothing names them before that, so a
+// publish that is cut off starts over.
 type Completion struct {
 	Store *Store
 	// Staged is an indexed batch, which takes the data of the whole rowsets.
@@ -39,6 +39,8 @@ type Completion struct {
 
 	// Parts are the whole rowsets so far.
 	Parts []*tablet.Rowset
+	// Hit are the older rowsets that have rows which the predicates of MergePoints hide.
+	Hit   []*tablet.Rowset
 	files []rowset.ID
 }
 
@@ -127,7 +129,10 @@ func projectPartial(rows *block.Block, have, want []value.Column) (*block.Block,
 // newPart is the whole form of a rowset, still without rows. It has the newest columns in
 // the tablet: an ALTER and other loads may have overtaken this one.
 func (c *Completion) newPart(rs *tablet.Rowset, version int64, live []*tablet.Rowset) (out *tablet.Rowset, err error) {
-	schema, cols := rs.SchemaVersion, rs.Columns[:len(rs.Columns)-1]
+	schema, cols := rs.SchemaVersion, rs.Columns
+	if rs.Partial() {
+		cols = cols[:len(cols)-1]
+	}
 	for _, other := range live {
 		if other.SchemaVersion > schema {
 			schema, cols = other.SchemaVersion, other.Columns
@@ -157,21 +162,32 @@ func (c *Completion) write(ctx context.Context, m *completer, out *tablet.Rowset
 	if err != nil {
 		return err
 	}
-	if m.done() && out.Bytes < min(c.InlineBytes, c.Room) {
-		data := block.AppendEncoded(nil, rows)
-		out.Bytes, out.Checksum = int64(len(data)), rowset.Checksum(data)
-		c.Room -= out.Bytes
-		return c.Staged.Set(record.DataKey(out.TabletID, out.TxnID, out.ID), data, nil)
+	if m.done() && c.fitsInline(out) {
+		return c.stageInline(out, rows)
 	}
-	spec := &rowfile.Spec{Columns: out.Columns}
-	spec.Blocks = func(yield func(*block.Block, error) bool) {
+	failed := c.stageFile(ctx, out, func(yield func(*block.Block, error) bool) {
 		for yield(rows, err) && err == nil && !m.done() {
 			rows, err = m.next(ctx, out)
 		}
-	}
-	sums, failed := c.Store.WriteFile(ctx, &out.Record, spec)
-	if failed != nil {
-		return cmp.Or(err, failed)
+	})
+	return cmp.Or(err, failed)
+}
+
+func (c *Completion) fitsInline(out *tablet.Rowset) bool {
+	return out.Bytes < min(c.InlineBytes, c.Room)
+}
+
+func (c *Completion) stageInline(out *tablet.Rowset, rows *block.Block) error {
+	data := block.AppendEncoded(nil, rows)
+	out.Bytes, out.Checksum = int64(len(data)), rowset.Checksum(data)
+	c.Room -= out.Bytes
+	return c.Staged.Set(record.DataKey(out.TabletID, out.TxnID, out.ID), data, nil)
+}
+
+func (c *Completion) stageFile(ctx context.Context, out *tablet.Rowset, blocks rowfile.Blocks) error {
+	sums, err := c.Store.WriteFile(ctx, &out.Record, &rowfile.Spec{Columns: out.Columns, Blocks: blocks})
+	if err != nil {
+		return err
 	}
 	c.files = append(c.files, out.ID)
 	return c.Staged.Set(record.DataKey(out.TabletID, out.TxnID, out.ID), sums, nil)

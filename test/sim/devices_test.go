@@ -64,7 +64,7 @@ func defineDevices(d *drawnTable, rng *rand.Rand) {
 func sendBurst(_ context.Context, a actor) {
 	t, nodes := a.table.devices, a.table.c.nodes()
 	usualNode, usualMode := oneOf(a.rng, nodes...), oneOf(a.rng, a.table.modes...)
-	protocol := oneOf(a.rng, "influx", "influx", "bulk", "otlp", "prometheus")
+	protocol := oneOf(a.rng, "influx", "telegraf", "bulk", "otlp", "prometheus")
 	if !t.upToDate {
 		protocol = "influx"
 	}
@@ -78,27 +78,42 @@ func sendBurst(_ context.Context, a actor) {
 		if t.upToDate {
 			tries = append(tries, oneOf(a.rng, nodes...), oneOf(a.rng, nodes...))
 		}
+		var later []*deviceRequest // Telegraf adds newer points to each retry
+		for i := 1; i < len(tries) && protocol == "telegraf"; i++ {
+			later = append(later, t.newRequest(a.rng, protocol))
+		}
 		patience := oneOf(a.rng, upTo(a.rng, 20*time.Millisecond), a.client.maxWait, a.client.maxWait, a.client.maxWait, a.client.maxWait)
 		losesAnswers := a.rng.IntN(5) == 0
 		burst.Go(func() {
-			acked := false
-			for _, to := range tries {
-				status, text := a.client.post(patience, to.httpAddr()+r.path, how, r.contentType, r.body)
+			acked, sent, body := false, []*deviceRequest{r}, r.body
+			for i, to := range tries {
+				if i > 0 && later != nil {
+					sent, body = append(sent, later[i-1]), slices.Concat(body, later[i-1].body)
+				}
+				status, text := a.client.post(patience, to.httpAddr()+r.path, how, r.contentType, body)
 				ok := status == r.status && strings.Contains(text, r.answer)
 				a.table.c.note(a.table.name, "request %d, %s, acknowledged %t: %s %s through %s: %d %s", r.id, a.feature, ok, protocol, how, to.name, status, text)
 				if !ok && status != 0 && status != http.StatusServiceUnavailable {
 					a.table.c.problem("%s: the request %q gets %d %s", t.name, r.body, status, text)
 				}
+				if ok {
+					t.acknowledge(sent)
+				}
 				if acked, patience = acked || ok, a.client.maxWait; acked && !losesAnswers {
 					break
 				}
 			}
-			t.mu.Lock()
-			defer t.mu.Unlock()
-			r.acked = acked
 		})
 	}
 	burst.Wait()
+}
+
+func (t *deviceTable) acknowledge(requests []*deviceRequest) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, r := range requests {
+		r.acked = true
+	}
 }
 
 func (t *deviceTable) newRequest(rng *rand.Rand, protocol string) *deviceRequest {
@@ -116,6 +131,8 @@ func (t *deviceTable) newRequest(rng *rand.Rand, protocol string) *deviceRequest
 		switch number := r.id*linesPerRequest + line; protocol {
 		case "influx":
 			lines = append(lines, fmt.Sprintf("%s n=%di,line=%di %d", t.name, r.id, line, at.UnixNano()))
+		case "telegraf":
+			lines = append(lines, fmt.Sprintf("points,device=%d value=%di %d\n", r.id%3, number, at.UnixNano()+number))
 		case "bulk":
 			lines = append(lines, fmt.Sprintf("{\"index\":{}}\n{\"@timestamp\":%q,\"n\":%d,\"line\":%d}\n", at.Format(time.RFC3339Nano), r.id, line))
 		case "otlp":
@@ -132,6 +149,9 @@ func (t *deviceTable) newRequest(rng *rand.Rand, protocol string) *deviceRequest
 			r.status, r.answer = http.StatusBadRequest, fmt.Sprintf("partial write: 1 of %d points rejected", len(lines))
 		}
 		r.body = []byte(strings.Join(lines, "\n"))
+	case "telegraf":
+		r.path, r.status = "/write?db="+t.name, http.StatusNoContent
+		r.body = []byte(strings.Join(lines, ""))
 	case "bulk":
 		r.path, r.body, r.answer = "/elasticsearch/d/"+t.name+"/_bulk", []byte(strings.Join(lines, "")), `"errors":false`
 	case "otlp":
@@ -153,7 +173,7 @@ func (d *drawnTable) auditDevices() (wrong []string) {
 	if err != nil {
 		return []string{err.Error()}
 	}
-	for _, name := range []string{"otel_logs", "samples"} {
+	for _, name := range []string{"otel_logs", "samples", "points"} {
 		var table *meta.Table
 		d.c.view(func(st *meta.State) {
 			if db := st.DatabaseByName(t.name); db != nil {
@@ -191,6 +211,32 @@ func (d *drawnTable) auditDevices() (wrong []string) {
 		wrong = append(wrong, fmt.Sprintf("the direct write %d has no good line %d", r.id, r.line))
 	}
 	return wrong
+}
+
+// The witness commits the first value seconds after another backend has taken its correction.
+func TestACorrectionWinsAcrossAFailover(t *testing.T) {
+	simulate(t, automatic, func(c *cluster) {
+		cl, at := c.client(), time.Now().UnixNano()
+		send := func(through *node, value int) {
+			c.until(time.Minute, "the point is acknowledged", func() bool {
+				return cl.sendLines(through, fmt.Sprintf("m n=%di %d", value, at))
+			})
+		}
+		send(c.fe[0], 1)
+		cl.mustExec(`ALTER TABLE d.m SET ("group_commit_interval_ms" = "2000")`)
+		time.Sleep(5 * time.Second)
+		origin := c.commitsOf("m").last
+		send(origin, 2)
+		origin.kill()
+		send(c.be[(slices.Index(c.be, origin)+1)%len(c.be)], 3)
+		time.Sleep(time.Minute)
+		origin.start()
+		c.until(time.Minute, "all nodes are up", c.up)
+		time.Sleep(10 * time.Second)
+		if values := c.measured("m"); !slices.Equal(values, []int64{3}) {
+			c.problem("the table has the values %v", values)
+		}
+	})
 }
 
 // groupLoads counts the loads that have joined a group on any backend, and the further requests that shared them.

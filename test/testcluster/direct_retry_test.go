@@ -15,6 +15,7 @@ func TestRetriedDirectWrites(t *testing.T) {
 	c := startWith(t, o)
 	for name, run := range map[string]func(*session, sender, sender){
 		"rows": retriedRows, "removals": resentAfterRemoval, "bad rows": resentWithMoreGoodRows, "tokens": directTokens, "ids": documentsWithIDs, "crowd": retriedInACrowd,
+		"points": mergedPoints, "layouts of points": layoutsOfPoints,
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := connect(t, c, 0)
@@ -37,8 +38,9 @@ func retriedRows(s *session, a, b sender) {
 	for i, tc := range []struct {
 		name, path, table, body, create, want string
 	}{
-		{"points", "/write?db=DB", "t", "t v=1i 1000000000\nt v=1i 1000000000", "", "2"},
-		{"a point without a time", "/write?db=DB&precision=h", "t", "t v=1i 1\nt v=1i", "", "6"},
+		{"points", "/write?db=DB", "t", "t v=1i 1000000000\nt v=1i 1000000000", "", "1"},
+		{"points of an older table", "/write?db=DB", "t", "t v=1i 1000000000\nt v=1i 1000000000", "(time DATETIME(6)) DUPLICATE KEY(time)", "2"},
+		{"a point without a time", "/write?db=DB&precision=h", "t", "t v=1i 1\nt v=1i", "", "4"},
 		{"counts of one second", "/write?db=DB", "t", "t v=1i 1000000000", sums, "3"},
 		{"a count of one nanosecond", "/write?db=DB", "t", "t v=1i 1000000001", sums, "1"},
 		{"a line of a whole second", "/elasticsearch/DB/t/_bulk", "t", document("", at("")), "", "3"},
@@ -52,7 +54,7 @@ func retriedRows(s *session, a, b sender) {
 		{"a span", "/otlp/DB/v1/traces", "otel_traces", `{"resourceSpans":[{"scopeSpans":[{"spans":[{"startTimeUnixNano":"1000000000"}]}]}]}`, "", "1"},
 	} {
 		for _, mode := range []string{"async_mode", "sync_mode", "off_mode"} {
-			if i > 0 && mode != "sync_mode" {
+			if i > 1 && mode != "sync_mode" {
 				continue
 			}
 			db := fmt.Sprint("retry", i, mode)
@@ -74,8 +76,58 @@ func retriedRows(s *session, a, b sender) {
 	}
 }
 
+func mergedPoints(s *session, a, b sender) {
+	const path = "/write?db=merged"
+	a.want(path, "m,host=a,zone=x v=1i 1000\nm,host=b v=2i 1000", 204, "")
+	s.exec("CREATE MATERIALIZED VIEW merged.total AS SELECT host, sum(v) AS v FROM merged.m GROUP BY host")
+	for i, step := range []struct{ what, query, lines, want string }{
+		{"a longer batch", "", "m,zone=x,host=a v=1i 1000\nm,host=b v=2i 1000\nm,host=b v=4i 2000", "3,7,NULL"},
+		{"a correction", "", "m,host=b v=8i 1000", "3,13,NULL"},
+		{"the first value again", "&rp=autogen", "m,host=b v=2i 1000", "3,7,NULL"},
+		{"another field", "", "m,host=b w=1i 1000", "3,7,1"},
+		{"two values in a request", "", "m,host=b v=0i,w=2i 2000\nm,host=b v=5i 2000", "3,8,3"},
+		{"the next nanosecond", "", "m,host=b v=1i 1001", "4,9,3"},
+		{"another tag", "", "m,host=b,zone=x v=1i 1000", "5,10,3"},
+		{"another retention policy", "&rp=year", "m,host=b v=1i 1000", "6,11,3"},
+	} {
+		[]sender{b, a}[i%2].want(path+step.query, step.lines, 204, "")
+		s.want("SELECT count(*), sum(v), sum("+map[bool]string{true: "w", false: "NULL"}[i > 2]+") /* "+step.what+" */ FROM merged.m", step.want)
+	}
+	s.want("SELECT host, v FROM merged.total ORDER BY 1", "a,1", "b,10")
+	s.want("SELECT count(*) FROM information_schema.columns WHERE table_schema = 'merged' AND table_name = 'm'", "5")
+
+	s.exec("INSERT INTO merged.m (time, host, v) SELECT time, host, v FROM merged.m WHERE host = 'a'")
+	s.exec("DELETE FROM merged.m WHERE host = 'b'")
+	a.want(path, "m,host=b v=2i 1000\nm,host=a,zone=x v=1i 1000", 204, "")
+	s.want("SELECT host, v, w FROM merged.m ORDER BY 1", "a,1,NULL", "a,1,NULL", "b,2,NULL")
+}
+
+func layoutsOfPoints(s *session, a, b sender) {
+	const path, needs = "/write?db=laid", "merge_points needs a DUPLICATE KEY"
+	var lines string
+	for i := range 50 {
+		lines += fmt.Sprintf("m v=1i %d\n", i*1000)
+	}
+	a.want(path, lines, 204, "")
+	s.exec("CREATE TABLE laid.n LIKE laid.m")
+	s.exec("CREATE TABLE laid.o (time DATETIME(6) NOT NULL) DUPLICATE KEY(time) DISTRIBUTED BY RANDOM BUCKETS 5 PROPERTIES ('merge_points' = 'true')")
+	s.job("ALTER TABLE laid.m DISTRIBUTED BY RANDOM BUCKETS 3")
+	for _, table := range []string{"m", "n", "o"} {
+		for _, w := range []sender{a, b, a} {
+			w.want(path, strings.ReplaceAll(strings.ReplaceAll(lines, "m v", table+" x"), "1i", "2i"), 204, "")
+		}
+		s.want("SELECT count(*), sum(x) FROM laid."+table, "50,100")
+	}
+	s.want("SELECT count(v) FROM laid.m", "50")
+	s.refused("ALTER TABLE laid.o DISTRIBUTED BY HASH(x) BUCKETS 2", needs)
+	s.refused("ALTER TABLE laid.o MODIFY COLUMN time DATETIME NOT NULL", needs)
+	s.refused("CREATE TABLE laid.p (time DATETIME(6) NOT NULL) UNIQUE KEY(time) DISTRIBUTED BY HASH(time) PROPERTIES ('merge_points' = 'true')", needs)
+}
+
 func resentAfterRemoval(s *session, a, b sender) {
 	const path, point = "/write?db=resent", "m v=1i 1000000000"
+	s.exec("CREATE DATABASE resent")
+	s.exec("CREATE TABLE resent.m (time DATETIME(6) NOT NULL, v BIGINT) DUPLICATE KEY(time) AUTO PARTITION BY RANGE (date_trunc(time, 'day')) ()")
 	a.want(path, point, 204, "")
 	for _, statements := range []string{
 		"DELETE FROM resent.m WHERE v = 1",
@@ -141,7 +193,8 @@ func documentsWithIDs(s *session, a, b sender) {
 // retriedInACrowd has the tries of a request meet in one shared load or group, beside rows without tokens.
 func retriedInACrowd(s *session, a, b sender) {
 	const requests = 40
-	a.want("/write?db=crowd", "m v=0i 1", 204, "")
+	s.exec("CREATE DATABASE crowd")
+	s.exec("CREATE TABLE crowd.m (time DATETIME(6), v BIGINT) DUPLICATE KEY(time)")
 	for round, mode := range []string{"async_mode", "sync_mode"} {
 		var all sync.WaitGroup
 		for i := range requests {
