@@ -129,6 +129,7 @@ func (n *Node) broken(id int64) bool { return n.suspicion(id) == fepb.Suspicion_
 func (n *Node) noteReply(reply *fepb.HeartbeatReply) {
 	n.answered.Store(new(time.Now()))
 	n.forwarder.noteReply(reply)
+	n.Resolver.NoteRetentionTime(reply.RetentionMs)
 	before := n.lastReply.Swap(reply)
 	if maps.Equal(before.GetSuspects(), reply.Suspects) {
 		return

@@ -350,7 +350,7 @@ func (n *Node) wire(members *member.Members) {
 	n.Quotas = &capacity.Quotas{Env: env, Backends: n.Backends}
 	n.rpc = ferpc.New(ferpc.Config{
 		Node: n.Raft, Log: n.Raft, Txns: n.txns, Reports: n.Reports, Partitions: n.partitions, Router: &n.router, Logger: n.log, LeaderAddr: members.LeaderAddr,
-		NoteWriter: n.sched.NoteWriter, GrantLease: n.Raft.GrantLease, Unfit: n.fitness.Unfit, NoteStart: n.fitness.NoteStart,
+		NoteWriter: n.sched.NoteWriter, GrantLease: n.Raft.GrantLease, Unfit: n.fitness.Unfit, NoteStart: n.fitness.NoteStart, RetentionTime: n.Retention.Clock.Believed,
 		Zone: cfg.Site.GetZone(), DeadAfter: cfg.DeadAfter, Full: func(b reports.Beat) bool { return b.Full(cfg.Scheduler().HighWatermark) },
 	})
 	n.grpc = peer.NewServer(cfg.Pool.Self())

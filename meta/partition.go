@@ -3,6 +3,7 @@ package meta
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"dorisgo/doriserr"
@@ -332,4 +333,17 @@ func (t *Table) partitioningOf(next *Table) (Partitioning, error) {
 		by.Columns = append(by.Columns, at)
 	}
 	return by, nil
+}
+
+// PartitionsShowValues reports whether the names and bounds of the table's partitions are values of its rows.
+func (t *Table) PartitionsShowValues() bool {
+	return t.Partitioning.Auto && t.Partitioning.Kind == ByList
+}
+
+// PartitionLabel names a partition to those who may not read the table.
+func (t *Table) PartitionLabel(p *Partition) string {
+	if t.PartitionsShowValues() {
+		return strconv.FormatInt(p.ID, 10)
+	}
+	return p.Name
 }

@@ -224,9 +224,9 @@ func whereIn(t *meta.Table, p *meta.Partition) string {
 	case !t.Partitioned():
 		return ""
 	case slices.Contains(t.Partitions, p):
-		return ", in partition " + p.Name
+		return ", in partition " + t.PartitionLabel(p)
 	}
-	return fmt.Sprintf(", in partition %s of the recycle bin (PartitionId %d)", p.Name, p.ID)
+	return fmt.Sprintf(", in partition %s of the recycle bin (PartitionId %d)", t.PartitionLabel(p), p.ID)
 }
 
 // copyTablet tries the replicas until the tablet is copied or ctx ends. It fails only if a row

@@ -41,7 +41,7 @@ func (s *Service) addDistantPartitions(ctx context.Context, p *tablePart) (err e
 		return nil
 	}
 	for range leaderTries {
-		g := partitionGuard{table: t, zone: p.partitionZone(), now: time.Now().UnixMicro(), limits: s.pipeline.Limits, full: full, global: p.plan.Location}
+		g := partitionGuard{table: t, zone: p.partitionZone(), now: time.Now().UnixMicro(), limits: s.pipeline.Limits, full: full, global: p.plan.Location, clockLead: p.plan.ClockLead}
 		for _, i := range p.rows {
 			if row := &p.records.Rows[i]; row.Reason == "" {
 				row.Reason = g.refuses(row.Micros)
@@ -155,6 +155,7 @@ type partitionGuard struct {
 	// zone is that of the partition column's values, and global the cluster's, or nil for UTC.
 	zone, global *time.Location
 	now          int64
+	clockLead    time.Duration
 	limits       func() ingest.Limits
 	// full says why the leader makes no more partitions. It is empty until the leader has refused one.
 	full string
@@ -175,7 +176,7 @@ func (g *partitionGuard) refuses(micros int64) (reason string) {
 	if g.probe == nil {
 		g.probe = newProbe(g.table)
 		g.expiry, _ = partition.NewFilter(g.table, nil) // only names can be wrong
-		g.expiry.RefuseExpired(time.UnixMicro(g.now), g.global)
+		g.expiry.RefuseExpired(time.UnixMicro(g.now).Add(-g.clockLead), g.global)
 	} else if quarter == g.quarter {
 		return g.verdict
 	}

@@ -120,7 +120,7 @@ func (l *Load) run(ctx context.Context, src Source) (err error) {
 		return err
 	}
 	filter.Awaited = l.Plan.Awaited
-	filter.RefuseExpired(l.started, l.Plan.Location)
+	filter.RefuseExpired(l.started.Add(-l.Plan.ClockLead), l.Plan.Location)
 	l.bad.open(l.p, &l.Request, l.Plan, &l.Result)
 	defer l.bad.close()
 	dec, o, err := src.Open(ctx, m, load.RowOptions{

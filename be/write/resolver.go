@@ -3,6 +3,7 @@ package write
 import (
 	"cmp"
 	"context"
+	"sync/atomic"
 	"time"
 
 	"dorisgo/be/catalog"
@@ -33,6 +34,8 @@ type Plan struct {
 	Awaited *meta.Bounds
 	// Location is the cluster's time_zone. Nil means UTC.
 	Location *time.Location
+	// ClockLead is how far this backend's clock is ahead of the time that retention goes by.
+	ClockLead time.Duration
 	// PartialInserts and NewKeys are the global variables for partial updates, or "" if they are not set.
 	PartialInserts, NewKeys string
 }
@@ -46,6 +49,16 @@ type Resolver struct {
 	// Self knows the cluster token.
 	Self  *peer.Self
 	Guard *priv.Guard
+
+	clockLead atomic.Int64
+}
+
+// NoteRetentionTime takes the leader's time, unless that is 0. A wrong clock must not make current rows look expired,
+// since their senders would drop them.
+func (r *Resolver) NoteRetentionTime(ms int64) {
+	if ms != 0 {
+		r.clockLead.Store(int64(max(time.Since(time.UnixMilli(ms)), 0)))
+	}
 }
 
 // Authenticate checks the cluster token if that is not empty, or else the login, whose user it returns as priv.Guard.LogIn does.
@@ -96,7 +109,7 @@ func (r *Resolver) plan(db, table string) (*Plan, error) {
 	if err := t.CheckNotHistory(); err != nil {
 		return nil, err
 	}
-	p := &Plan{Table: t, Awaited: partition.HeldBack(d, t)}
+	p := &Plan{Table: t, Awaited: partition.HeldBack(d, t), ClockLead: time.Duration(r.clockLead.Load())}
 	if t.Props.BadRows.Keep {
 		p.Rejected, _ = r.Catalog.TableByID(t.RejectedID)
 	}

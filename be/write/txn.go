@@ -76,10 +76,14 @@ type TxnResult struct {
 // TxnCommit begins before it asks for the first block, so that a used label (*txn.LabelUsed) is refused before any row is read.
 // An error of Blocks aborts the transaction, and is returned unchanged.
 func (w *Writer) TxnCommit(ctx context.Context, n *TxnLoad) (TxnResult, error) {
+	fill := w.ids.Fill
+	if n.OnlyNew {
+		fill = w.ids.FillChecked
+	}
 	blocks := &readAhead{rest: func(ctx context.Context) (*block.Block, error) {
 		b, err := n.Blocks.Next(ctx)
 		if err == nil {
-			_, err = w.ids.Fill(ctx, n.Table, b, false)
+			_, err = fill(ctx, n.Table, b, false)
 		}
 		return b, err
 	}}

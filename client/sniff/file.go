@@ -241,7 +241,7 @@ func (f *File) Into(ctx context.Context, columns []streamload.Column) (*Plan, er
 		fallthrough
 	case !f.isText():
 		p.addFolders(columns, nil)
-		return p, nil
+		return p, refuseUnchecked(columns)
 	case f.whole && len(bytes.TrimSpace(f.sample)) == 0:
 		p.Warnings = append(p.Warnings, "the file is empty")
 		return p, nil

@@ -98,10 +98,21 @@ func (f *File) checkGuessed(ctx context.Context, t text, columns []streamload.Co
 // namesFields reports whether the user has said which fields to load.
 func (f *File) namesFields() bool { return f.o.Headers["columns"]+f.o.Headers["jsonpaths"] != "" }
 
+// refuseUnchecked is for a source whose types cannot be compared with guessed ones.
+func refuseUnchecked(columns []streamload.Column) error {
+	at := slices.IndexFunc(columns, IsGuessed)
+	if at < 0 {
+		return nil
+	}
+	c := columns[at]
+	return fmt.Errorf("the table has guessed types, which might cut values of this source: load a plain Parquet file or a text, "+
+		"or confirm each type, as in ALTER TABLE … MODIFY COLUMN %s %s COMMENT ''", Quoted(c.Name), strings.ToUpper(c.Type))
+}
+
 // checkGuessedParquet is checkGuessed by the types of a Parquet file.
 func (f *File) checkGuessedParquet(ctx context.Context, columns []streamload.Column) error {
 	if !f.source.IsFile() || !slices.ContainsFunc(columns, IsGuessed) {
-		return nil
+		return refuseUnchecked(columns)
 	}
 	own, err := f.parquetColumns(ctx)
 	for _, c := range own {

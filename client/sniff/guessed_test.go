@@ -75,6 +75,9 @@ func TestAGuessedTableLosesNothing(t *testing.T) {
 			t.Errorf("%q gives %s", tt.text, got)
 		}
 	}
+	if got := outcome(t, "", Options{Headers: map[string]string{"format": "arrow"}}, columns); !strings.Contains(got, "confirm each type") {
+		t.Errorf("an Arrow stream gives %s", got)
+	}
 	if got := outcome(t, `{"id": 2.75}`, Options{}, people); !strings.Contains(got, `"2.75" on line 1 is rounded`) {
 		t.Errorf("the preview for a chosen type is %s", got)
 	}

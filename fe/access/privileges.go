@@ -88,6 +88,14 @@ func (u *User) SeesRows(sender string, on meta.Scope) bool {
 	return sender == u.Vars.User || u.Rights().Allow(priv.Select, on)
 }
 
+// CheckSeesPartitions refuses a user the partitions of a table if they would show values that the user may not read.
+func (u *User) CheckSeesPartitions(db string, t *meta.Table) error {
+	if !t.PartitionsShowValues() {
+		return nil
+	}
+	return u.Check("SELECT", meta.Scope{DB: db, Table: t.Name})
+}
+
 // Sees reports whether the user may know of a table or view.
 func (u *User) Sees(db, name string) bool { return u.Rights().See(meta.Scope{DB: db, Table: name}) }
 

@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/fe/change"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
@@ -213,14 +214,15 @@ func (in *inserter) store(ctx context.Context, p *insertPlan, st *statement, fro
 	if err := in.checkUniqueIndexes(p, st, rows); err != nil {
 		return 0, err
 	}
-	res.FirstID, w.ok.InsertID, err = in.fillAutoIncrement(ctx, p.table, rows)
+	on, looks := in.onDuplicate(p, st)
+	res.FirstID, w.ok.InsertID, err = in.fillAutoIncrement(ctx, p.table, rows, looks && on == change.Refuse)
 	if err != nil {
 		return 0, err
 	}
 	if err := in.keepBadRows(ctx, p, st, mode, res.Bad); err != nil {
 		return 0, err
 	}
-	if on, looks := in.onDuplicate(p, st); looks {
+	if looks {
 		return in.upsert(ctx, p, st, on, rows, &res, w)
 	}
 	if joined := !p.commitsAlone() && in.txns.join(); joined {

@@ -115,8 +115,8 @@ func (in *inserter) warnOfLosses(res *insert.Result) {
 }
 
 // fillAutoIncrement fills the AUTO_INCREMENT column of rows, and returns the first id that it gave out. If the rows
-// brought all their ids, first is 0 and given is the id of the last row, which MySQL reports then.
-func (in *inserter) fillAutoIncrement(ctx context.Context, t *meta.Table, rows *block.Block) (first int64, given uint64, err error) {
+// brought all their ids, first is 0 and given is the id of the last row, which MySQL reports then. checked says that a duplicate key fails the INSERT.
+func (in *inserter) fillAutoIncrement(ctx context.Context, t *meta.Table, rows *block.Block, checked bool) (first int64, given uint64, err error) {
 	at := t.AutoColumn()
 	if at < 0 || rows.Rows() == 0 {
 		return 0, 0, nil
@@ -125,7 +125,11 @@ func (in *inserter) fillAutoIncrement(ctx context.Context, t *meta.Table, rows *
 	if in.vars.Int("auto_increment_increment") != 1 {
 		return 0, 0, doriserr.New(doriserr.Unsupported, "auto_increment_increment other than 1 is not supported")
 	}
-	ids, err := in.srv.IDs.Fill(ctx, t, rows, in.numbersZero(t))
+	fill := in.srv.IDs.Fill
+	if checked {
+		fill = in.srv.IDs.FillChecked
+	}
+	ids, err := fill(ctx, t, rows, in.numbersZero(t))
 	if err != nil {
 		return 0, 0, err
 	}

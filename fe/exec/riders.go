@@ -95,7 +95,7 @@ func (in *inserter) readRider(ctx context.Context, next *rider, mode meta.Commit
 	if err != nil || next.res.Filtered > 0 || next.res.Upsert > 0 || r.rows.Bytes() > room {
 		return false
 	}
-	next.res.FirstID, next.insertID, err = in.fillAutoIncrement(ctx, table, r.rows.Block)
+	next.res.FirstID, next.insertID, err = in.fillAutoIncrement(ctx, table, r.rows.Block, false)
 	next.st.id = in.newID()
 	return err == nil
 }

@@ -77,6 +77,8 @@ type Config struct {
 	DeadAfter time.Duration
 	// Zone is this FE's.
 	Zone string
+	// RetentionTime (may be nil) is the time that retention goes by.
+	RetentionTime func() time.Time
 }
 
 // Server implements fepb.FrontendServer.
@@ -361,6 +363,9 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 	reply := &fepb.HeartbeatReply{Visible: map[int64]int64{}, Term: s.node.Term(), FeatureLevel: level, RoomReturns: s.roomReturns.Load()}
 	reply.DeadAfterMs, reply.Suspects = s.cfg.DeadAfter.Milliseconds(), s.cfg.Router.Pinged()
 	s.addHints(reply)
+	if s.cfg.RetentionTime != nil {
+		reply.RetentionMs = s.cfg.RetentionTime().UnixMilli()
+	}
 	// The index is read only now, so that it has each change that was made while the backend counted as dead.
 	s.node.View(func(st *meta.State) { reply.CatalogIndex, reply.ClockFsm = st.CatalogIndex(), st.Clock() })
 	// An earlier leader may have had newer reports. The backend repeats them all for a new term.

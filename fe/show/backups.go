@@ -160,7 +160,7 @@ func snapshotRow(name string, m *bepb.Manifest, tables []*meta.Table) []string {
 	for _, t := range tables {
 		names = append(names, t.Name)
 		for _, p := range t.Partitions {
-			partitions[t.Name] = append(partitions[t.Name], p.Name)
+			partitions[t.Name] = append(partitions[t.Name], t.PartitionLabel(p))
 		}
 	}
 	details, _ := json.Marshal(partitions) // strings cannot fail

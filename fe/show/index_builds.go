@@ -37,7 +37,7 @@ func showBuildIndex(_ context.Context, s *request, st *ddl.Show) (*Result, error
 			}
 			for _, p := range t.Partitions {
 				if _, found := slices.BinarySearch(b.PartitionIDs, p.ID); found {
-					r.Rows = append(r.Rows, []string{itoa(b.ID), t.Name, p.Name, "[" + index + "], ", at(b.StartMs), end, "-1", state, b.Failure, result.Null})
+					r.Rows = append(r.Rows, []string{itoa(b.ID), t.Name, t.PartitionLabel(p), "[" + index + "], ", at(b.StartMs), end, "-1", state, b.Failure, result.Null})
 				}
 			}
 		}

@@ -295,7 +295,7 @@ func statusOf(state *meta.State, t *txn.Txn) *loadStatus {
 	l.Replicas = slices.Compact(slices.Sorted(slices.Values(l.Replicas)))
 	for _, v := range versions {
 		if p := state.Partition(v.PartitionID); p != nil && v.Version > 0 {
-			l.Versions[p.Name] = v.Version
+			l.Versions[state.PartitionTable(p.ID).PartitionLabel(p)] = v.Version
 		}
 	}
 	switch away := state.AwaitedBackend(t); {

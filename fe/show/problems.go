@@ -327,7 +327,7 @@ func unreconciledTables(st *meta.State) (list []Problem) {
 func partitionName(t *meta.Table, id int64) string {
 	for _, p := range t.KeptPartitions() {
 		if p.ID == id {
-			return p.Name
+			return t.PartitionLabel(p)
 		}
 	}
 	return itoa(id)

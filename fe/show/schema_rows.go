@@ -252,6 +252,9 @@ func (r *schemaReader) partitions() error {
 			return err
 		}
 		for _, t := range d.tables {
+			if r.s.user.CheckSeesPartitions(d.name, t) != nil {
+				continue
+			}
 			own := map[string]tableSize{t.Name: sizes(t)}
 			if r.needsSizes() && t.Partitioned() && !r.stopped {
 				if own, err = r.partitionSizes(d.name, t); err != nil {

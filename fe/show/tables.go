@@ -284,6 +284,10 @@ func showCreateTable(ctx context.Context, s *request, st *ddl.Show) (*Result, er
 	if t.View != nil {
 		return showCreateView(ctx, s, st)
 	}
+	if s.user.CheckSeesPartitions(cmp.Or(st.Table.DB, s.user.Vars.DB), t) != nil {
+		t = new(*t)
+		t.Partitions = nil
+	}
 	if t.AutoColumn() >= 0 && s.LastID != nil { // a copy must not give out the ids of deleted rows
 		t = new(*t)
 		t.AutoStart = min(s.LastID(ctx, t), t.MaxAutoID(), math.MaxInt64-1) + 1

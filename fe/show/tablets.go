@@ -112,6 +112,9 @@ func (s *request) partitionsOf(st *ddl.Show, missing string) (*meta.Table, []par
 	if err != nil {
 		return nil, nil, err
 	}
+	if err := s.user.CheckSeesPartitions(cmp.Or(st.Table.DB, s.user.Vars.DB), t); err != nil {
+		return nil, nil, err
+	}
 	if st.Temporary {
 		t = t.Temporaries()
 	}

@@ -79,6 +79,13 @@ func (c *Clock) Judge(wall time.Time) Doubt {
 	return doubt
 }
 
+// Believed is the present time, less what retention does not count.
+func (c *Clock) Believed() time.Time {
+	now := time.Now()
+	doubt := c.Judge(now)
+	return now.Add(-doubt.Ahead - doubt.Lag)
+}
+
 // Observe has the log's time follow a reading of the wall clock. The leader calls it every few seconds.
 // While no table has a rule of retention there is nothing to protect, so any reading is believed.
 func (c *Clock) Observe(ctx context.Context, wall time.Time) {

@@ -5,10 +5,13 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 	"dorisgo/rpc/fepb"
 	"dorisgo/value"
 )
@@ -149,4 +152,47 @@ func TestNoIDsComeFromAnEarlierTerm(t *testing.T) {
 	if ids, err := w.fill(&Filler{Take: w.counters[0].Take}, 0); !doriserr.Is(err, doriserr.NotLeader) {
 		t.Errorf("got %v, %v", ids, err)
 	}
+}
+
+func TestAnExplicitIDWaitsForTheAutomaticRow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, value.BigInt)
+		w.table.Columns[0].Key, w.table.Props.RefuseDuplicates = true, true
+		f := &Filler{Take: func(ctx context.Context, r *fepb.TakeIDsRequest) (*fepb.TakeIDsReply, error) {
+			return w.counters[w.term%3].Take(ctx, r)
+		}}
+		automatic := func() int64 {
+			ids, err := w.fill(f, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return ids[0]
+		}
+		expect := func(what string, id int64, wait time.Duration) {
+			t.Helper()
+			b, start := block.New(w.table.Types()), time.Now()
+			b.Col(0).AppendInt64(id)
+			b.EndRow()
+			_, err := f.FillChecked(t.Context(), w.table, b, false)
+			if waited := time.Since(start).Truncate(time.Second); waited != wait || (err != nil) != (wait == takeTimeout) {
+				t.Errorf("%s waits %v: %v", what, waited, err)
+			}
+		}
+		id := automatic()
+		expect("another id", id+1, 0)
+		expect("an id that was just given out", id, arrival)
+		expect("that id later", id, 0)
+		w.term++
+		expect("that id under a new leader", id, arrival)
+
+		id = automatic()
+		_, err := frontend{w, w.term % 3}.Propose(t.Context(), &meta.BeginTxn{
+			DBID: w.table.DBID, TableID: w.table.ID, TableEpoch: w.table.Epoch, SchemaVersion: w.table.SchemaVersion,
+			Label: "long", Owner: txn.Owner{BackendID: w.state.Backends()[0].ID, BootEpoch: w.state.Backends()[0].BootEpoch}, TimeoutMs: 3_600_000, WallMs: time.Now().UnixMilli(),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		expect("an id that a long load may have", id, takeTimeout)
+	})
 }

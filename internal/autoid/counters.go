@@ -3,6 +3,7 @@ package autoid
 import (
 	"context"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/semaphore"
 
@@ -25,6 +26,9 @@ type Counters struct {
 
 	mu     sync.Mutex
 	tables map[int64]*counter
+	// term is the last one in which a counter was used, and termBegan the time of its first use.
+	term      uint64
+	termBegan time.Time
 }
 
 type counter struct {
@@ -33,6 +37,8 @@ type counter struct {
 	// last is the highest id in use, as long as term lasts.
 	last int64
 	term uint64
+	// underWay are the automatic ids whose rows may not be committed yet, oldest first.
+	underWay []issue
 }
 
 // Take skips the ids through r.Above and gives out the next r.Count. A repeated request
@@ -54,6 +60,11 @@ func (cs *Counters) Take(ctx context.Context, r *fepb.TakeIDsRequest) (*fepb.Tak
 	}
 	if c.term != term {
 		c.term, c.last = term, t.AutoReserved
+		began := cs.began(term) // an earlier leader may have given out any id until then
+		c.underWay = []issue{{first: 1, last: c.last, until: began}}
+	}
+	if r.Checked && c.contests(cs.Node, t.ID, r.Lowest, r.Above) {
+		return &fepb.TakeIDsReply{Contested: true}, nil
 	}
 	used, limit := max(c.last, r.Above, t.AutoStart-1), t.MaxAutoID()
 	if used > limit-r.Count {
@@ -70,7 +81,19 @@ func (cs *Counters) Take(ctx context.Context, r *fepb.TakeIDsRequest) (*fepb.Tak
 		return nil, doriserr.New(doriserr.NotLeader, "the leader changed while it gave out ids")
 	}
 	c.last = last
+	if r.Count > 0 && !r.Checked && t.Props.RefuseDuplicates {
+		c.note(cs.Node, t.ID, used+1, last)
+	}
 	return &fepb.TakeIDsReply{Last: last}, nil
+}
+
+func (cs *Counters) began(term uint64) time.Time {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	if cs.term != term {
+		cs.term, cs.termBegan = term, time.Now()
+	}
+	return cs.termBegan
 }
 
 // spare is how many ids are reserved ahead. A new leader skips them, so small tables and

@@ -2,17 +2,19 @@ package autoid
 
 import (
 	"context"
+	"math"
 	"sync"
 	"time"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 	"dorisgo/value"
 )
 
-// takeTimeout is how long rows wait for a leader.
+// takeTimeout is how long rows wait for a leader, or for a row that may have one of their ids.
 const takeTimeout = 30 * time.Second
 
 // Filler numbers the rows that a node decodes. It is safe for concurrent use.
@@ -30,21 +32,31 @@ type IDs struct{ First, Count int64 }
 // Fill gives an id to each row that has NULL in the table's AUTO_INCREMENT column, or 0 if
 // zero is set. No id of the rows is given out afterwards.
 func (f *Filler) Fill(ctx context.Context, t *meta.Table, rows *block.Block, zero bool) (IDs, error) {
+	return f.fill(ctx, t, rows, zero, false)
+}
+
+// FillChecked is Fill for rows that are stored only if their keys are new. It first waits for the rows
+// that have got any of their ids automatically.
+func (f *Filler) FillChecked(ctx context.Context, t *meta.Table, rows *block.Block, zero bool) (IDs, error) {
+	return f.fill(ctx, t, rows, zero, true)
+}
+
+func (f *Filler) fill(ctx context.Context, t *meta.Table, rows *block.Block, zero, checked bool) (IDs, error) {
 	at := t.AutoColumn()
 	if at < 0 {
 		return IDs{}, nil
 	}
 	col := rows.Col(at)
 	open := func(row int) bool { return col.IsNull(row) || zero && col.Int64(row) == 0 }
-	r := &fepb.TakeIDsRequest{TableId: t.ID, Above: -1}
+	r := &fepb.TakeIDsRequest{TableId: t.ID, Above: -1, Lowest: math.MaxInt64, Checked: checked && t.Columns[at].Key}
 	for row := range rows.Rows() {
 		if open(row) {
 			r.Count++
 		} else {
-			r.Above = max(r.Above, col.Int64(row))
+			r.Above, r.Lowest = max(r.Above, col.Int64(row)), min(r.Lowest, col.Int64(row))
 		}
 	}
-	if passed, ok := f.passed.Load(t.ID); ok && r.Count == 0 && r.Above <= passed.(int64) {
+	if passed, ok := f.passed.Load(t.ID); ok && !r.Checked && r.Count == 0 && r.Above <= passed.(int64) {
 		return IDs{}, nil
 	}
 	last, err := f.take(ctx, r)
@@ -82,6 +94,12 @@ func (f *Filler) take(ctx context.Context, r *fepb.TakeIDsRequest) (last int64, 
 	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
 	defer cancel()
 	reply, err := f.Take(ctx, r)
+	for err == nil && reply.Contested {
+		if slept := retry.Sleep(ctx, 100*time.Millisecond); !slept {
+			return 0, doriserr.New(doriserr.Timeout, "timeout: AUTO_INCREMENT has given ids from %d to %d to a load that has not ended: leave the ids out, or try again later", r.Lowest, r.Above)
+		}
+		reply, err = f.Take(ctx, r)
+	}
 	if doriserr.Is(err, doriserr.Unknown) { // the fate of the ids, not that of the rows
 		return 0, doriserr.New(doriserr.Timeout, "timeout: no frontend gave out AUTO_INCREMENT ids, and the rows were not stored: %s", err.Error())
 	}

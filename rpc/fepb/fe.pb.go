@@ -288,8 +288,11 @@ type TakeIDsRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	TableId int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
 	// The highest id that the rows bring themselves, -1 for none.
-	Above         int64 `protobuf:"varint,2,opt,name=above,proto3" json:"above,omitempty"`
-	Count         int64 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	Above int64 `protobuf:"varint,2,opt,name=above,proto3" json:"above,omitempty"`
+	Count int64 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	// checked says that the rows are stored only if their keys are new. lowest is then the lowest id that they bring.
+	Checked       bool  `protobuf:"varint,4,opt,name=checked,proto3" json:"checked,omitempty"`
+	Lowest        int64 `protobuf:"varint,5,opt,name=lowest,proto3" json:"lowest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -345,10 +348,26 @@ func (x *TakeIDsRequest) GetCount() int64 {
 	return 0
 }
 
+func (x *TakeIDsRequest) GetChecked() bool {
+	if x != nil {
+		return x.Checked
+	}
+	return false
+}
+
+func (x *TakeIDsRequest) GetLowest() int64 {
+	if x != nil {
+		return x.Lowest
+	}
+	return 0
+}
+
 type TakeIDsReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The last of the ids, which are consecutive. No id through it is given out again.
-	Last          int64 `protobuf:"varint,1,opt,name=last,proto3" json:"last,omitempty"`
+	Last int64 `protobuf:"varint,1,opt,name=last,proto3" json:"last,omitempty"`
+	// contested says that nothing was done, since a row with an automatic id from lowest to above may be on its way.
+	Contested     bool `protobuf:"varint,2,opt,name=contested,proto3" json:"contested,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -388,6 +407,13 @@ func (x *TakeIDsReply) GetLast() int64 {
 		return x.Last
 	}
 	return 0
+}
+
+func (x *TakeIDsReply) GetContested() bool {
+	if x != nil {
+		return x.Contested
+	}
+	return false
 }
 
 type AddPartitionsRequest struct {
@@ -3011,12 +3037,14 @@ type HeartbeatReply struct {
 	ActiveTables int32 `protobuf:"varint,50,opt,name=active_tables,json=activeTables,proto3" json:"active_tables,omitempty"`
 	// These let a backend route direct writes as the frontends route INSERTs. The first four are as in Hints, but tables spread sooner.
 	// Releases up to 0.7.0 send none.
-	Stopping      []int64         `protobuf:"varint,51,rep,packed,name=stopping,proto3" json:"stopping,omitempty"`
-	Full          []int64         `protobuf:"varint,52,rep,packed,name=full,proto3" json:"full,omitempty"`
-	Spread        map[int64]int32 `protobuf:"bytes,53,rep,name=spread,proto3" json:"spread,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	Moved         map[int64]int64 `protobuf:"bytes,54,rep,name=moved,proto3" json:"moved,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	Busy          []int64         `protobuf:"varint,55,rep,packed,name=busy,proto3" json:"busy,omitempty"`
-	LeaderZone    string          `protobuf:"bytes,56,opt,name=leader_zone,json=leaderZone,proto3" json:"leader_zone,omitempty"`
+	Stopping   []int64         `protobuf:"varint,51,rep,packed,name=stopping,proto3" json:"stopping,omitempty"`
+	Full       []int64         `protobuf:"varint,52,rep,packed,name=full,proto3" json:"full,omitempty"`
+	Spread     map[int64]int32 `protobuf:"bytes,53,rep,name=spread,proto3" json:"spread,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Moved      map[int64]int64 `protobuf:"bytes,54,rep,name=moved,proto3" json:"moved,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Busy       []int64         `protobuf:"varint,55,rep,packed,name=busy,proto3" json:"busy,omitempty"`
+	LeaderZone string          `protobuf:"bytes,56,opt,name=leader_zone,json=leaderZone,proto3" json:"leader_zone,omitempty"`
+	// The time that retention goes by, in Unix milliseconds. Releases up to 0.8.0 send 0.
+	RetentionMs   int64 `protobuf:"varint,57,opt,name=retention_ms,json=retentionMs,proto3" json:"retention_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3182,6 +3210,13 @@ func (x *HeartbeatReply) GetLeaderZone() string {
 		return x.LeaderZone
 	}
 	return ""
+}
+
+func (x *HeartbeatReply) GetRetentionMs() int64 {
+	if x != nil {
+		return x.RetentionMs
+	}
+	return 0
 }
 
 type BeginRequest struct {
@@ -7594,13 +7629,16 @@ var File_fepb_fe_proto protoreflect.FileDescriptor
 
 const file_fepb_fe_proto_rawDesc = "" +
 	"\n" +
-	"\rfepb/fe.proto\x12\fdorisgo.fepb\"W\n" +
+	"\rfepb/fe.proto\x12\fdorisgo.fepb\"\x89\x01\n" +
 	"\x0eTakeIDsRequest\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x14\n" +
 	"\x05above\x18\x02 \x01(\x03R\x05above\x12\x14\n" +
-	"\x05count\x18\x03 \x01(\x03R\x05count\"\"\n" +
+	"\x05count\x18\x03 \x01(\x03R\x05count\x12\x18\n" +
+	"\achecked\x18\x04 \x01(\bR\achecked\x12\x16\n" +
+	"\x06lowest\x18\x05 \x01(\x03R\x06lowest\"@\n" +
 	"\fTakeIDsReply\x12\x12\n" +
-	"\x04last\x18\x01 \x01(\x03R\x04last\"0\n" +
+	"\x04last\x18\x01 \x01(\x03R\x04last\x12\x1c\n" +
+	"\tcontested\x18\x02 \x01(\bR\tcontested\"0\n" +
 	"\x14AddPartitionsRequest\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\fR\acommand\"*\n" +
 	"\x12AddPartitionsReply\x12\x14\n" +
@@ -7899,7 +7937,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x04warm\x18\x17 \x01(\bR\x04warm\x12\x1b\n" +
 	"\tcold_debt\x18\x19 \x01(\x05R\bcoldDebt\x12\x1d\n" +
 	"\n" +
-	"dead_bytes\x18\x18 \x01(\x03R\tdeadBytes\"\xee\a\n" +
+	"dead_bytes\x18\x18 \x01(\x03R\tdeadBytes\"\x91\b\n" +
 	"\x0eHeartbeatReply\x12#\n" +
 	"\rcatalog_index\x18\x01 \x01(\x04R\fcatalogIndex\x12C\n" +
 	"\avisible\x18\x02 \x03(\v2).dorisgo.fepb.HeartbeatReply.VisibleEntryR\avisible\x12\x1c\n" +
@@ -7920,7 +7958,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x05moved\x186 \x03(\v2'.dorisgo.fepb.HeartbeatReply.MovedEntryR\x05moved\x12\x12\n" +
 	"\x04busy\x187 \x03(\x03R\x04busy\x12\x1f\n" +
 	"\vleader_zone\x188 \x01(\tR\n" +
-	"leaderZone\x1a:\n" +
+	"leaderZone\x12!\n" +
+	"\fretention_ms\x189 \x01(\x03R\vretentionMs\x1a:\n" +
 	"\fVisibleEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aT\n" +

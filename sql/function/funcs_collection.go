@@ -289,7 +289,16 @@ func arraySum(t *Translator, c column, _ []Value) (Value, error) {
 	case n.Class() == IntegerClass:
 		typ = largeType
 	}
-	return Typed(typ, "CAST(list_sum($1) AS $2)", c.each(n.Node), typ), RequireScalars("a sum", c.member())
+	return t.noteOverflow(Typed(typ, "CAST(list_sum($1) AS $2)", c.each(n.Node), typ), c), RequireScalars("a sum", c.member())
+}
+
+// noteOverflow marks a DOUBLE that is computed from the numbers of an array as a stand-in if only it is not finite.
+func (t *Translator) noteOverflow(x Value, c column) Value {
+	if x.Class() == FloatClass {
+		finite := c.each(expr.SQL("isfinite($1)", t.Double(c.member())))
+		t.Conversions.substitute(expr.SQL("NOT isfinite($1) AND list_bool_and($2)", x.Node, finite))
+	}
+	return x
 }
 
 // arrayCumSum has elements of the type of array_sum.
@@ -309,7 +318,7 @@ func arrayCumSum(t *Translator, c column, _ []Value) (Value, error) {
 func arrayAvg(t *Translator, c column, _ []Value) (Value, error) {
 	n := t.Number(c.member())
 	if n.Class() != DecimalClass {
-		return Typed(doubleType, "CAST(list_avg($1) AS DOUBLE)", c.each(n.Node)), nil
+		return t.noteOverflow(Typed(doubleType, "CAST(list_avg($1) AS DOUBLE)", c.each(n.Node)), c), nil
 	}
 	sum, err := arraySum(t, c, nil)
 	count := Typed(BigType, "list_count($1)", c.each(n.Node))

@@ -458,7 +458,11 @@ var utf8Digits = strings.ReplaceAll("([0-7].|(C[2-F]|D.)_|(E0[AB].|ED[89].|E[1-C
 func char(t *Translator, a []Value) (Value, error) {
 	parts := make([]*expr.Node, len(a))
 	for i, x := range a {
-		parts[i] = expr.SQL("regexp_replace(printf('%08X', $1 & 4294967295), '^(00){1,3}', '')", t.long(x))
+		code := t.long(x)
+		if x.Class() == TextClass { // it is left out, as a NULL is
+			t.Conversions.substitute(expr.SQL("$1 IS NULL AND trim($2) <> ''", code, x.Node))
+		}
+		parts[i] = expr.SQL("regexp_replace(printf('%08X', $1 & 4294967295), '^(00){1,3}', '')", code)
 	}
 	x := ofDigits(expr.SQL("concat($1)", parts))
 	x.Node = expr.SQL("decode(unhex(regexp_extract_all($1, '^$2$')[1]))", x.Digits, utf8Digits)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/sql/aggregate"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
 	"dorisgo/sql/syntax"
@@ -342,6 +343,17 @@ func (b *binder) asNumbers(e *syntax.Call, args []function.Value) {
 			args[i] = function.Typed(n.Type, "COALESCE($1, CASE WHEN $2 THEN $3 END)", n.Node, given(args[i:i+1]), b.failure(e, args[i:i+1], useTryCast))
 		}
 	}
+}
+
+// failOnOverflow is x, the result of an aggregate function, in a form that fails if finite numbers give an infinity or a NaN.
+func (b *binder) failOnOverflow(e *syntax.Call, x function.Value, args []function.Value, over *aggregate.Window) function.Value {
+	if len(args) != 1 || args[0].Class() != function.FloatClass || e.Name == "min" || e.Name == "max" {
+		return x
+	}
+	size := function.Typed(args[0].Type, "abs($1)", args[0].Node)
+	largest := must((&aggregate.Call{Name: "max", Over: over}).Translate(b.rules, []function.Value{size})) // a NaN is the largest of all
+	failure := b.rules.Failure(expr.Quote("DOUBLE value is out of range in " + b.assigned[e]))
+	return b.checked(x, expr.SQL("(CASE WHEN NOT isfinite($1) AND isfinite($2) THEN $3 ELSE $1 END)", x.Node, largest.Node, failure))
 }
 
 // checkLiteral refuses a number in a new value that would be read as another one.

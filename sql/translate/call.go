@@ -75,7 +75,7 @@ func (b *binder) aggregateCall(e *syntax.Call, over *aggregate.Window, sc *scope
 	x := must(call.Translate(b.rules, args))
 	if b.strict() && b.assigned[e] != "" && x.Class() == function.FloatClass && !slices.Contains(passOn, e.Name) {
 		b.asNumbers(e, args)
-		x = must(call.Translate(b.rules, args))
+		x = b.failOnOverflow(e, must(call.Translate(b.rules, args)), args, over)
 	}
 	return x
 }
@@ -115,8 +115,11 @@ func (b *binder) lambdaCall(e *syntax.Call, l *syntax.Lambda, sc *scope) functio
 	}
 	if outer := b.operation; outer != nil {
 		defer func() { b.operation = outer }()
-		if e.Name == "array_map" {
+		switch e.Name {
+		case "array_map":
 			outer.inLambda = b.lambdaProbe(l, args, sc)
+		case "map_apply":
+			outer.inLambda = b.lambdaProbe(l, []function.Value{must(b.rules.Call("map_keys", args)), must(b.rules.Call("map_values", args))}, sc)
 		}
 		// The other probes of a load stand outside of the lambda, where its parameters mean nothing.
 		b.operation = &operation{inputs: outer.inputs}

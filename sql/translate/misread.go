@@ -155,7 +155,7 @@ func (b *binder) probes(root *operation) Probes {
 	return out
 }
 
-// lambdaProbe finds a value that the lambda of array_map cannot read, in any element.
+// lambdaProbe finds a value that the lambda of array_map or map_apply cannot read, in any element.
 func (b *binder) lambdaProbe(l *syntax.Lambda, args []function.Value, sc *scope) *expr.Node {
 	defer func(n int) { b.args = b.args[:n] }(len(b.args))
 	var probe *expr.Node
@@ -211,7 +211,16 @@ func (p *prober) of(op *operation) (probe *expr.Node) {
 	if is, _ := op.conversion(); is {
 		return p.chain(op)
 	}
-	return firstOf(p.below(op), p.unread(op), op.inLambda, p.dropped(op))
+	return firstOf(p.below(op), p.unread(op), op.inLambda, p.dropped(op), p.substituted(op))
+}
+
+// substituted is the probe of a result that is only a stand-in.
+func (p *prober) substituted(op *operation) *expr.Node {
+	var found []*expr.Node
+	for _, condition := range op.Substitutes {
+		found = append(found, p.hide(when(condition, op.args[0].shown())))
+	}
+	return firstOf(found...)
 }
 
 // below is the probe of an operation's arguments.
@@ -308,10 +317,7 @@ func (p *prober) chain(last *operation) *expr.Node {
 				}
 				visit(a)
 			}
-			found = append(found, lostMembers(op.args[0].x, op.x))
-			for _, condition := range op.Substitutes {
-				found = append(found, p.hide(when(condition, op.args[0].shown())))
-			}
+			found = append(found, lostMembers(op.args[0].x, op.x), p.substituted(op))
 		default:
 			found, texts = append(found, p.of(op)), append(texts, op.shown())
 			given = append(given, hasValue(op.x))

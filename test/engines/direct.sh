@@ -60,20 +60,32 @@ telegraf() {
   point_arrives "$1_v1"
   point_arrives "$1_v2"
 }
-# Telegraf also writes what it gathers to a file, and each of those lines must become a row.
+# gather DATABASE TELEGRAF SECONDS runs Telegraf with its default plugins. It also writes what it gathers to a file.
+gather() { URL=$url DATABASE=$1 POINTS=$scratch/$1.lines timeout --preserve-status "$3" "$2/bin/telegraf" --config test/engines/telegraf_defaults.conf; }
+# Each series and time must become one row.
 telegraf_defaults() {
-  local table lines
+  local table points
   sender "$1"
-  URL=$url DATABASE=$1 POINTS=$scratch/gathered timeout --preserve-status 8 "$2/bin/telegraf" --config test/engines/telegraf_defaults.conf
-  grep -q '^cpu,' "$scratch/gathered"
-  while read -r lines table; do
-    arrives "$1" "SELECT count(*) FROM \`$table\`" "$lines"
-  done < <(cut -d, -f1 "$scratch/gathered" | sort | uniq -c)
+  gather "$1" "$2" 8
+  grep -q '^cpu,' "$scratch/$1.lines"
+  while read -r points table; do
+    arrives "$1" "SELECT count(*) FROM \`$table\`" "$points"
+  done < <(awk '{ print $1, $NF }' "$scratch/$1.lines" | sort -u | cut -d, -f1 | sort | uniq -c)
+}
+# After a lost reply, Telegraf sends its points again with newer ones.
+telegraf_retries() {
+  workplace "$1"
+  sender "$1"
+  lose_replies
+  gather "$1" "$2" 30 || true # its last flush may lose its reply
+  has_lost 4
+  arrives "$1" 'SELECT count(*) > 20, count(*) - count(DISTINCT time) FROM mem' 1,0
 }
 telegraf_plugins=$(printf ,%s inputs.{file,cpu,disk,diskio,kernel,mem,processes,swap,system} {parsers,serializers}.influx outputs.{file,influxdb,influxdb_v2})
 telegraf_build="go github.com/influxdata/telegraf/cmd/telegraf@v1.37.2 -tags=custom$telegraf_plugins"
 row telegraf 1.37.2 telegraf "$telegraf_build"
 row 'telegraf, default plugins' 1.37.2 telegraf_defaults "$telegraf_build"
+row 'telegraf, lost replies' 1.37.2 telegraf_retries "$telegraf_build"
 
 beside_influxdb() { timeout 10m python3 test/engines/beside_influxdb.py "$2/usr/bin/influxd" "$(port fe_http)" "$(port mysql)" "$1"; }
 row 'random lines beside influxdb' 1.6.7 beside_influxdb 'deb influxdb=1.6.7*'

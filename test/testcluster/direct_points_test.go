@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http/httptest"
-	"os"
 	"regexp"
 	"strings"
 	"sync"
@@ -31,7 +30,7 @@ func TestDirectPoints(t *testing.T) {
 	}
 	c := startWith(t, o)
 	for name, run := range map[string]func(*session, sender){
-		"names": pointNames, "recipe": pointRecipe, "lasting errors": pointLastingErrors, "history": pointHistory,
+		"names": pointNames, "tags in the key": pointsByTags, "lasting errors": pointLastingErrors, "history": pointHistory,
 		"coarse times": func(s *session, w sender) { coarseTimes(s, w, c.BEs[0].Node) },
 		"keys":         func(s *session, w sender) { pointKeys(s, w, c.BEs[0].Node.History) },
 		"series":       func(s *session, w sender) { pointSeries(s, w, c.BEs[0].Node) },
@@ -176,17 +175,12 @@ func coarseTimes(s *session, w sender, backend *be.Node) {
 	w.items("coarse/own", "201 201 400", `index - {"seen":1700000000100}`, `index - {"seen":"2023-11-14T22:13:20.1Z"}`, `index - {"seen":1700000000200}`)
 }
 
-// pointRecipe runs the manual's statements, and then the one that a reason advises.
-func pointRecipe(s *session, w sender) {
+// pointsByTags has a table with the tags in its key, and runs the statement that a reason advises.
+func pointsByTags(s *session, w sender) {
 	const path = "/write?db=home"
-	manual, err := os.ReadFile("../../docs/direct-writes.md")
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	recipe := regexp.MustCompile("(?s)### Merging repeated points.*?```sql(.*?);\n```").FindSubmatch(manual)
-	for statement := range strings.SplitSeq(string(recipe[1]), ";") {
-		s.exec(statement)
-	}
+	s.exec("CREATE DATABASE home")
+	s.exec("CREATE TABLE home.power (time DATETIME(6) WITH LOCAL TIME ZONE NOT NULL, time__ns SMALLINT, room VARCHAR(255) DEFAULT '', watts DOUBLE REPLACE_IF_NOT_NULL) " +
+		"AGGREGATE KEY(time, time__ns, room) AUTO PARTITION BY RANGE (date_trunc(time, 'day')) () DISTRIBUTED BY HASH(time) BUCKETS 1")
 	w.want(path, "power,room=a watts=1 1000\npower,room=a watts=2 1000\npower,room=a watts=3 1001\npower watts=4 1000", 204, "")
 	w.want(path, "power,room=a volts=230i,note=\"n\",ok=t 1000", 204, "", "group_commit", "")
 	const tagged = "power,room=a,plug=p watts=5 1000"

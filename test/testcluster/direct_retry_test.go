@@ -111,7 +111,8 @@ func layoutsOfPoints(s *session, a, b sender) {
 	a.want(path, lines, 204, "")
 	s.exec("CREATE TABLE laid.n LIKE laid.m")
 	s.exec("CREATE TABLE laid.o (time DATETIME(6) NOT NULL) DUPLICATE KEY(time) DISTRIBUTED BY RANDOM BUCKETS 5 PROPERTIES ('merge_points' = 'true')")
-	s.job("ALTER TABLE laid.m DISTRIBUTED BY RANDOM BUCKETS 3")
+	s.exec("ALTER TABLE laid.m DISTRIBUTED BY RANDOM BUCKETS 3")
+	s.eventually(time.Minute, "SELECT buckets_num FROM information_schema.table_options WHERE table_schema = 'laid' AND table_name = 'm'", "3")
 	for _, table := range []string{"m", "n", "o"} {
 		for _, w := range []sender{a, b, a} {
 			w.want(path, strings.ReplaceAll(strings.ReplaceAll(lines, "m v", table+" x"), "1i", "2i"), 204, "")

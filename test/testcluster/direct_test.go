@@ -105,7 +105,6 @@ func influxTypes(s *session, w sender) {
 	w.want("/api/v2/write?bucket=types&precision=s", `air.q,room=c f=2i,x')\ --="'" 1700000001`, 204, "")
 	s.want("SELECT time, room, f, i, u, b, s, `x') --` FROM types.air_q ORDER BY time, 8",
 		"2023-11-15 00:13:20.123456,a b,1.5,-2,18446744073709551615,1,,NULL",
-		"2023-11-15 00:13:21.000000,c,2,NULL,NULL,NULL,NULL,NULL",
 		"2023-11-15 00:13:21.000000,c,2,NULL,NULL,NULL,NULL,'")
 	s.want("SELECT column_type FROM information_schema.columns WHERE table_schema = 'types' AND table_name = 'air_q' ORDER BY ordinal_position",
 		"datetime(6)", "string", "double", "bigint(20)", "decimal(20,0)", "tinyint(1)", "string", "string")

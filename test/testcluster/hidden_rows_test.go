@@ -177,3 +177,20 @@ func TestMessagesKeepWhatViewsHide(t *testing.T) {
 	}
 	reader.refused(gathers, "would gather too much on one backend")
 }
+
+func TestPartitionsKeepTheirValuesFromOtherUsers(t *testing.T) {
+	t.Parallel()
+	root, reader := hiddenRows(t, 1, 1)
+	root.exec("CREATE TABLE wards (name VARCHAR(20) NOT NULL, note STRING) AUTO PARTITION BY LIST (name) ()")
+	root.exec("INSERT INTO wards WITH LABEL admitted VALUES ('HIDDEN', '')")
+	root.exec("GRANT LOAD_PRIV, ALTER_PRIV ON d.wards TO reader")
+	for sql, shows := range map[string]bool{
+		"SHOW PARTITIONS FROM wards": true, "SHOW DATA SKEW FROM wards": true, "SHOW CREATE TABLE wards": true,
+		"SELECT * FROM information_schema.partitions WHERE table_name = 'wards'": true,
+		"SHOW LOAD WHERE LABEL = 'admitted'":                                     false, "SHOW TRANSACTION WHERE LABEL = 'admitted'": false,
+	} {
+		if told, hidden := root.everythingOf(sql), reader.everythingOf(sql); strings.Contains(told, "HIDDEN") != shows || strings.Contains(hidden, "HIDDEN") {
+			t.Errorf("%s: root gets %s, and the other user %s", sql, told, hidden)
+		}
+	}
+}

@@ -204,3 +204,14 @@ func TestRulesThatCannotWork(t *testing.T) {
 	}
 	w.mentions(showProblems+" WHERE Intended = 'true'", "cannot run for table d.t and 1 more: dynamic_partition_enable is false")
 }
+
+// The rows are a week old by the backend's clock, which is a year ahead of the time that retention goes by.
+func TestAWrongClockRefusesNoRows(t *testing.T) {
+	t.Parallel()
+	w := newRetentionWorld(t, 1, 0)
+	w.exec("CREATE TABLE m (time DATETIME(6) NOT NULL) AUTO PARTITION BY RANGE (date_trunc(time, 'day')) () PROPERTIES ('ttl' = '2d', 'group_commit_interval_ms' = '1')")
+	db, line, sender := w.text("SELECT database()"), fmt.Sprint("m v=1 ", time.Now().AddDate(0, 0, -7).UnixNano()), toBackend(t, w.c, 0)
+	sender.want("/write?db="+db, line, 400, "older than the table's retention")
+	w.logShows(365 * 24 * time.Hour)
+	w.await("the backend takes the row", func() bool { return sender.post(t.Context(), "/write?db="+db, strings.NewReader(line)).Code == 204 })
+}
