@@ -48,6 +48,9 @@ func (c *Column) AppendText(b []byte, o *ConvertOptions) error {
 
 // Convert is AppendText that also returns the text or the member that value.HasShortYear, which may alias b.
 func (c *Column) Convert(b []byte, o *ConvertOptions) (shortYear []byte, err error) {
+	if c.typ.Kind == value.String { // the most common kind needs no other check
+		return nil, c.appendString(b, o.stringLimit())
+	}
 	if c.typ.IsNested() {
 		var data []byte
 		data, shortYear, err = c.nestedShape().Convert(c.data, b, o.nested())
@@ -81,6 +84,8 @@ func (c *Column) appendShort(b []byte) (ok bool) {
 	case value.DateTime:
 		if !c.typ.IsInstant() {
 			v, ok = value.ShortDateTime(b, 0, len(b), c.typ.Scale)
+		} else if n := len(b) - 1; n >= len(time.DateTime) && b[n] == 'Z' && b[0] == '2' { // in UTC, and far from the limits
+			v, ok = value.ShortDateTime(b, 0, n, c.typ.Scale)
 		}
 	case value.Float, value.Double:
 		f, ok := value.ShortFloat(b, 0, len(b), k)
