@@ -1,6 +1,8 @@
 package meta
 
 import (
+	"slices"
+
 	"dorisgo/doriserr"
 	"dorisgo/meta/txn"
 )
@@ -37,18 +39,34 @@ func (s *State) TakenTokens(t *txn.Txn, c *txn.Claim) []txn.Holder {
 // takes those of the groups that began before it.
 func (s *State) forgetDerivedAfter(table *Table, t *txn.Txn, c *txn.Commit) {
 	removes := hasPredicate(c.Partitions) || t.IsLease() && len(c.Partitions) > 0
-	if removes || len(c.Claim.Derived) > 0 && (t.DroppedRows > 0 || t.TableEpoch < table.Epoch) {
+	if removes || len(c.Claim.Derived) > 0 && (t.DroppedRows > 0 || !table.onlyExpiredSince(t.TableEpoch)) {
 		for _, use := range t.Tables() {
 			s.book.ForgetDerived(use.TableID)
 		}
 	}
 }
 
-// forgetDerivedBefore precedes a change of a table, which may drop or replace partitions.
+// forgetDerivedBefore precedes a change of a table, which may drop or replace partitions. Rows that retention has
+// dropped are wanted back only after a change of its rules.
 func (s *State) forgetDerivedBefore(next *Table) {
-	if old := s.GroupTable(next.ID); old != nil && s.book.HasDerived(next.ID) && except(old.Partitions, next.Partitions) != nil {
+	old := s.GroupTable(next.ID)
+	if old == nil || !s.book.HasDerived(next.ID) {
+		return
+	}
+	expired := next.Epoch > old.Epoch && next.onlyExpiredSince(old.Epoch)
+	if except(old.Partitions, next.Partitions) != nil && !expired || old.Props.Dynamic != next.Props.Dynamic {
 		s.book.ForgetDerived(next.ID)
 	}
+}
+
+// onlyExpiredSince reports whether retention has begun all of the table's epochs after one.
+func (t *Table) onlyExpiredSince(epoch uint64) bool {
+	for ; epoch < t.Epoch; epoch++ {
+		if !slices.ContainsFunc(t.Dropped, func(d *DroppedPartition) bool { return d.Expired && d.Until == epoch+1 }) {
+			return false
+		}
+	}
+	return true
 }
 
 // TokenHeldBy are the commits that have a token's key in a table, oldest first.

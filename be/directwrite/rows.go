@@ -97,10 +97,11 @@ func (d *partSource) storeChange(ctx context.Context) error {
 		fieldFiller: &d.fieldFiller, load: &d.load, limit: d.changeLimit(), compares: d.comparesRows(d.guard),
 		keyOf: map[*record.Row]string{}, own: make(write.RowsByKey, len(d.rows)), existing: write.RowsByKey{},
 	}
+	token := d.load.Token.WithSum() // before the stored rows make any row bad
 	if err := d.change.findKeys(d.collisions != nil); err != nil {
 		return err
 	}
-	tx, err := d.s.leases.Run(ctx, d.stored, d.change.compute)
+	tx, err := d.s.leases.Run(ctx, d.stored, token, d.change.compute)
 	d.load.Result.Label, d.load.Result.TxnID = tx.Label, tx.ID
 	return err
 }

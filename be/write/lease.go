@@ -53,6 +53,8 @@ type Round struct {
 	table   *meta.Table
 	// versions has the version of each partition, which nobody else raises during the lease.
 	versions map[int64]int64
+	// token is that of the round's only change, or zero.
+	token txn.Token
 }
 
 // eachStored calls do for the keys whose partitions exist and have ever had rows. do gets a block, the rows
@@ -154,9 +156,11 @@ type Compute func(context.Context, *Round) (*block.Block, RowsByKey, error)
 // change is one call of Leases.Run. Its tx and err are set before done is closed.
 type change struct {
 	compute Compute
-	tx      sink.Txn
-	err     error
-	done    chan struct{}
+	// token is the sender's, or zero. A change that has one shares no round.
+	token txn.Token
+	tx    sink.Txn
+	err   error
+	done  chan struct{}
 }
 
 // Leases runs changes under table leases. It is safe for concurrent use, once Writer is set.
@@ -174,9 +178,18 @@ type changeQueue struct {
 	turn  chan struct{}
 }
 
-// Run returns once the rows that compute makes for t are committed, or have failed.
-func (ls *Leases) Run(ctx context.Context, t *meta.Table, compute Compute) (sink.Txn, error) {
-	use, c := txn.Use{TableID: t.ID, SchemaVersion: t.SchemaVersion}, &change{compute: compute, done: make(chan struct{})}
+// Run returns once the rows that compute makes for t are committed, or have failed. If an earlier commit has the token, it returns that one.
+func (ls *Leases) Run(ctx context.Context, t *meta.Table, token txn.Token, compute Compute) (sink.Txn, error) {
+	if token.Key != 0 {
+		stored, _, err := ls.Writer.Sink.CheckToken(ctx, t.ID, token)
+		if err != nil {
+			return sink.Txn{}, err
+		}
+		if stored != nil {
+			return sink.Txn{ID: stored.TxnID, Label: stored.Label}, nil
+		}
+	}
+	use, c := txn.Use{TableID: t.ID, SchemaVersion: t.SchemaVersion}, &change{compute: compute, token: token, done: make(chan struct{})}
 	q := ls.join(use, c)
 	defer ls.leave(use)
 	for {
@@ -236,7 +249,7 @@ func (ls *Leases) lead(ctx context.Context, t *meta.Table, q *changeQueue, own *
 	}
 	// A change that comes after the lease was asked for could miss async rows that were acknowledged in between.
 	ls.mu.Lock()
-	others := slices.Clone(q.waiting)
+	others := slices.DeleteFunc(slices.Clone(q.waiting), func(c *change) bool { return own.token.Key != 0 || c.token.Key != 0 })
 	ls.mu.Unlock()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), roundTime) // the clients of the other changes still wait
 	defer cancel()
@@ -244,6 +257,9 @@ func (ls *Leases) lead(ctx context.Context, t *meta.Table, q *changeQueue, own *
 	tx, err := ls.Writer.commitRound(ctx, r, func(ctx context.Context) *block.Block {
 		rows := block.New(t.Types())
 		r.apply(ctx, own, rows)
+		if own.err == nil {
+			r.token = own.token
+		}
 		for i := 0; i < len(others) && rows.Bytes() < roundBytes; i++ {
 			if queued := ls.take(q, others[i]); queued {
 				changes = append(changes, others[i])
@@ -254,7 +270,7 @@ func (ls *Leases) lead(ctx context.Context, t *meta.Table, q *changeQueue, own *
 	})
 	if tx.ID == 0 && doriserr.Is(err, doriserr.SchemaChanged) {
 		err = ErrLateSchema
-	} else if err != nil && !doriserr.Is(err, doriserr.Unknown) {
+	} else if err != nil && !doriserr.Is(err, doriserr.Unknown) && !doriserr.Is(err, doriserr.TokenUsed) {
 		err = errors.New(err.Error()) // without a kind, no caller blames its own rows for the round's failure
 	}
 	for _, c := range changes {
@@ -290,7 +306,7 @@ func (w *Writer) commitRound(ctx context.Context, r *Round, compute func(context
 			}
 			return w.Sink.Write(ctx, tx, r.table, rows, false)
 		})
-		return payload{written: written}, err
+		return payload{written: written, token: r.token}, err
 	})
 	return tx, err
 }

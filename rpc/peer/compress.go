@@ -2,6 +2,7 @@ package peer
 
 import (
 	"bytes"
+	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -35,6 +36,9 @@ func (h *hello) compressionFor(zone string) string {
 
 // wrap returns a connection as its service sees it.
 func (w *welcome) wrap(conn net.Conn) net.Conn {
+	if c, ok := conn.(*tls.Conn); ok {
+		conn = &batchedTLS{Conn: c}
+	}
 	if w.Compression != compression {
 		return conn
 	}

@@ -191,7 +191,7 @@ func (s *Self) connect(ctx context.Context, network, addr string) (net.Conn, err
 	if err != nil || s.keys.Certs == nil {
 		return conn, err
 	}
-	c := tls.Client(conn, s.keys.Certs.Peer())
+	c := tls.Client(&recordSink{Conn: conn}, s.keys.Certs.Peer())
 	if err := c.HandshakeContext(ctx); err != nil {
 		conn.Close()
 		return nil, err
@@ -348,7 +348,7 @@ func (s *Self) listen(conn net.Conn) (o *opening, err error) {
 	case isTLS && s.keys.Certs == nil:
 		return nil, errors.New("it wants TLS, which this node has no certificate for")
 	case isTLS:
-		c := tls.Server(&tcp.Begun{Conn: conn, Head: first}, s.keys.Certs.Peer())
+		c := tls.Server(&recordSink{Conn: &tcp.Begun{Conn: conn, Head: first}}, s.keys.Certs.Peer())
 		if err := c.Handshake(); err != nil { //nolint:noctx // the deadline bounds it
 			return nil, fmt.Errorf("TLS: %w", err)
 		}

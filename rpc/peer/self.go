@@ -195,8 +195,8 @@ func belowTLS(conn net.Conn) net.Conn {
 	if c, ok := conn.(*compressed); ok {
 		conn = c.Conn
 	}
-	if c, ok := conn.(*tls.Conn); ok {
-		conn = c.NetConn()
+	if c, ok := conn.(interface{ NetConn() net.Conn }); ok {
+		conn = c.NetConn().(*recordSink).Conn
 	}
 	if c, ok := conn.(*tcp.Begun); ok {
 		conn = c.Conn

@@ -166,6 +166,16 @@ func directTokens(s *session, a, b sender) {
 	b.want(path, "m v=2i", 409, "with other rows", "Idempotency-Key", "first")
 	b.want(path, "m v=2i", 400, "1 to 128 bytes", "Idempotency-Key", "")
 	s.want("SELECT (SELECT sum(v) FROM named.m), (SELECT sum(v) FROM named.n)", "2,1")
+
+	const bulk = "/elasticsearch/named/doors/_bulk"
+	update := func(state string) string {
+		return `{"update":{"_id":"front"}}` + "\n" + `{"doc":{"message":"` + state + `"},"doc_as_upsert":true}` + "\n"
+	}
+	a.want(bulk, update("open"), 200, `"errors":false`, "Idempotency-Key", "opened")
+	a.want(bulk, update("locked"), 200, `"errors":false`)
+	b.want(bulk, update("open"), 200, `"errors":false`, "Idempotency-Key", "opened")
+	b.want(bulk, update("ajar"), 409, "with other rows", "Idempotency-Key", "opened")
+	s.want("SELECT message FROM named.doors", "locked")
 }
 
 func documentsWithIDs(s *session, a, b sender) {

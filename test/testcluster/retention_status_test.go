@@ -210,8 +210,24 @@ func TestAWrongClockRefusesNoRows(t *testing.T) {
 	t.Parallel()
 	w := newRetentionWorld(t, 1, 0)
 	w.exec("CREATE TABLE m (time DATETIME(6) NOT NULL) AUTO PARTITION BY RANGE (date_trunc(time, 'day')) () PROPERTIES ('ttl' = '2d', 'group_commit_interval_ms' = '1')")
-	db, line, sender := w.text("SELECT database()"), fmt.Sprint("m v=1 ", time.Now().AddDate(0, 0, -7).UnixNano()), toBackend(t, w.c, 0)
-	sender.want("/write?db="+db, line, 400, "older than the table's retention")
+	line, sender := fmt.Sprint("m v=1 ", time.Now().AddDate(0, 0, -7).UnixNano()), toBackend(t, w.c, 0)
+	sender.want("/write?db=d", line, 400, "older than the table's retention")
 	w.logShows(365 * 24 * time.Hour)
-	w.await("the backend takes the row", func() bool { return sender.post(t.Context(), "/write?db="+db, strings.NewReader(line)).Code == 204 })
+	w.await("the backend takes the row", func() bool { return sender.post(t.Context(), "/write?db=d", strings.NewReader(line)).Code == 204 })
+}
+
+func TestARetryIsKnownAfterAPartitionHasExpired(t *testing.T) {
+	t.Parallel()
+	w := newRetentionWorld(t, 1, 0)
+	w.exec("CREATE TABLE m (time DATETIME(6) NOT NULL) AUTO PARTITION BY RANGE (date_trunc(time, 'day')) () PROPERTIES ('partition.retention_count' = '1', 'group_commit_interval_ms' = '1')")
+	sender, now := toBackend(t, w.c, 0), time.Now()
+	send := func(daysAgo int) {
+		sender.want("/write?db=d", fmt.Sprintf("m v=%d %d", daysAgo, now.AddDate(0, 0, -daysAgo).UnixNano()), 204, "")
+	}
+	send(5)
+	send(3)
+	w.leader().Retention.Round(t.Context(), time.Now())
+	w.want("SELECT v FROM m", "3")
+	send(3)
+	w.want("SELECT v FROM m", "3")
 }
