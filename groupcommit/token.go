@@ -98,7 +98,9 @@ func (b *batch) mergeRepeats() {
 	clear(seen)
 	next, keep := b.tokens.without(int(b.rows), isRepeat)
 	b.t.m.counters.LeftOut.Add(int64(len(b.tokens.loads) - len(next.loads)))
-	b.tokens, b.blk, b.rows = next, b.blk.Gather(keep), int64(len(keep))
+	b.tokens = next
+	b.blk = b.blk.Gather(keep)
+	b.rows = int64(len(keep))
 }
 
 // claim is what the commit says, nil if no load had a token.

@@ -168,7 +168,9 @@ func (w *Writer) addToGroup(ctx context.Context, t *meta.Table, g *GroupLoad, be
 	if err != nil {
 		return ack, false, err
 	}
-	load.Async, load.Token, load.Parts = g.Async, g.Token.WithSum(), g.Parts
+	load.Async = g.Async
+	load.Token = g.Token.WithSum()
+	load.Parts = g.Parts
 	load.Block, load.Rows, load.Bytes = rows, rows.Rows(), int64(rows.Bytes())
 	load.Joined = func() {
 		// No memory budget counts these copies, so they are dropped before the wait for the commit.

@@ -55,7 +55,10 @@ func (c *cutter) cut(ctx context.Context, s *Source, p *plan) error {
 		r, end = audited(r, audit)
 		defer func() { c.warn(s, end()) }()
 	}
-	c.plan, c.offset, c.line, c.before = p, 0, 0, nil
+	c.plan = p
+	c.offset = 0
+	c.line = 0
+	c.before = nil
 	for i := range p.loaded {
 		known := &p.loaded[i]
 		if err := c.section(ctx, r, s, known.at, nil, again); err != nil {
@@ -71,7 +74,7 @@ func (c *cutter) cut(ctx context.Context, s *Source, p *plan) error {
 	return c.section(ctx, r, s, p.end, nil, again)
 }
 
-// section emits the chunks up to an offset. An earlier run's chunk is not cut anew.
+// section emits the chunks up to an offset. An earlier run's chunk is not cut again.
 func (c *cutter) section(ctx context.Context, r io.Reader, s *Source, end int64, known *span, again bool) error {
 	c.start, c.end, c.eof = 0, 0, false
 	r = io.LimitReader(r, end-c.offset)
@@ -91,7 +94,9 @@ func (c *cutter) section(ctx context.Context, r io.Reader, s *Source, end int64,
 
 // one emits the next chunk and returns its size, 0 at the section's end.
 func (c *cutter) one(ctx context.Context, r io.Reader, s *Source, split splitter, known *span, again bool) (size int64, err error) {
-	offset, kept, reading := c.offset, known != nil && known.Kept, &c.form.reading
+	offset := c.offset
+	kept := known != nil && known.Kept
+	reading := &c.form.reading
 	p := &part{hash: newHash(c.form.meaning), eol: c.form.delimiter}
 	convert := reading.Convert
 	if reading.After != nil && offset > 0 && !kept {
@@ -146,7 +151,9 @@ func (c *cutter) one(ctx context.Context, r io.Reader, s *Source, split splitter
 	if offset > 0 {
 		ch.headers = c.form.rest
 	}
-	ch.convert, ch.line, c.line = convert, c.line, c.line+p.lines
+	ch.convert = convert
+	ch.line = c.line
+	c.line = c.line + p.lines
 	ch.rows = offset > 0 || p.lines > int64(c.form.heads) || p.lines == int64(c.form.heads) && p.open
 	switch {
 	case known == nil:

@@ -165,7 +165,7 @@ var (
 // kin are the earlier files that a source may be.
 type kin struct {
 	// own have its name, so it must continue one of them. It may continue one of maybe: a file that was rotated to its
-	// name, or a stream whose first row was mended. alike have other names, and begin as it does or lack their beginning.
+	// name, or a stream whose first row was fixed. alike have other names, and begin as it does or lack their beginning.
 	own, maybe, alike []*version
 }
 

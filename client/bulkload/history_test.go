@@ -131,9 +131,9 @@ func TestLoadingAgain(t *testing.T) {
 		{name: "shortened", runs: []string{"a=h 1 2 ", "a=h 1 "}, want: "1 2", said: changed},
 		{name: "a refusal spares other files", runs: []string{"a=h 1 ", "a=h 2 ;b=h 3 "}, want: "1 3", said: "--force"},
 		{name: "forced, and then grown", runs: []string{"a=h 1 ;b=h 5 ", "!a=h 2 ;b=h 5 ", "!a=h 2 ", "a=h 2 3 "}, want: "1 5 2 3"},
-		{name: "mended", runs: []string{"a=h 1 bad 2 3 ", "a=h 1 7 2 3 ", "a=h 1 7 2 3 4 ", "a=h 1 7 2 3 4 5 "}, chunk: 1, want: "1 2 3 7 4 5"},
-		{name: "mended at the start", runs: []string{"a=h bad 2 bad 3 ", "a=h 7777 8 2 3 ", "a=h 7777 8 2 3 "}, chunk: 1, want: "2 3 7777 8"},
-		{name: "mended and edited", runs: []string{"a=h 1 bad 2 3 ", "a=h 1 7 2 4 "}, chunk: 1, want: "1 2 3", said: changed},
+		{name: "fixed", runs: []string{"a=h 1 bad 2 3 ", "a=h 1 7 2 3 ", "a=h 1 7 2 3 4 ", "a=h 1 7 2 3 4 5 "}, chunk: 1, want: "1 2 3 7 4 5"},
+		{name: "fixed at the start", runs: []string{"a=h bad 2 bad 3 ", "a=h 7777 8 2 3 ", "a=h 7777 8 2 3 "}, chunk: 1, want: "2 3 7777 8"},
+		{name: "fixed and edited", runs: []string{"a=h 1 bad 2 3 ", "a=h 1 7 2 4 "}, chunk: 1, want: "1 2 3", said: changed},
 		{name: "equal files", runs: []string{"a=h 1 ;b=h 1 ", "a=h 1 ;b=h 1 "}, want: "1 1"},
 		{name: "alike, in one run", runs: []string{"a=h 1 ", "a=h 1 ;b=h 1 2 ", "b=h 1 2 "}, want: "1 1 2"},
 		{name: "alike, alone", runs: []string{"a=h 1 ", "b=h 1 2 "}, want: "1", said: alike},
@@ -148,12 +148,12 @@ func TestLoadingAgain(t *testing.T) {
 		{name: "alike beside a folder and in it", runs: []string{"a=h 1 ", "mon/a=h 1 2 "}, want: "1", said: alike},
 		{name: "rotated, and no log", runs: rotations, want: "1 2 3 4 5 6"},
 		{name: "the same with a key, oldest rows first", runs: rotations, keyed: true, want: "1 2 3 4 5 6"},
-		{name: "a stream that is mended at its start", runs: []string{"-=h bad 2 3 ", "-=h 1 2 3 "}, chunk: 1, want: "2 3 1"},
-		{name: "a copy that is mended at its start", runs: []string{"a=h bad 2 3 ", "b=h 1 2 3 "}, chunk: 1, want: "2 3", said: alike},
+		{name: "a stream that is fixed at its start", runs: []string{"-=h bad 2 3 ", "-=h 1 2 3 "}, chunk: 1, want: "2 3 1"},
+		{name: "a copy that is fixed at its start", runs: []string{"a=h bad 2 3 ", "b=h 1 2 3 "}, chunk: 1, want: "2 3", said: alike},
 		{name: "another filter", runs: []string{"a=h 1 ", "where", "a=h 1 "}, want: "1", said: changed},
 		{name: "an edited log", runs: []string{"a.log=h 1 2 ", "a.log=h 1 3 "}, want: "1 2", said: changed},
 		{name: "streams", runs: []string{"-=h 1 ", "-=h 2 ", "-=h 1 3 ", "-=h 2 3 ", "-=h 2 3 "}, want: "1 2 3 3"},
-		{name: "a mended stream", runs: []string{"-=h 1 bad 2 ", "-=h 1 7 2 "}, chunk: 1, want: "1 2 7"},
+		{name: "a fixed stream", runs: []string{"-=h 1 bad 2 ", "-=h 1 7 2 "}, chunk: 1, want: "1 2 7"},
 		{name: "an edited stream", runs: []string{"-=h 1 2 ", "-=h 1 3 "}, want: "1 2", said: changed},
 		{name: "the rows are gone", runs: []string{"a=h 1 ", "gone", "a=h 2 "}, want: "2"},
 		{name: "the beginning is forgotten", runs: []string{"a=h 1 ", "a=h 1 2 ", "forget", "a=h 1 2 3 "}, want: "1 2", said: "has forgotten"},
@@ -162,7 +162,7 @@ func TestLoadingAgain(t *testing.T) {
 		{name: "a stream of snapshots returns", runs: []string{"-=h 1 ", "-=h 2 ", "-=h 1 "}, keyed: true, want: "1 2 1"},
 		{name: "snapshots of three days", runs: []string{"a=h 1 ", "b=h 2 ", "c=h 1 "}, keyed: true, want: "1 2 1"},
 		{name: "later files still win", runs: []string{"a=h 1 ;b=h 2 ;c=h 3 ", "a=h 1 ;b=h 7 ;c=h 3 "}, keyed: true, want: "1 2 3 7 3"},
-		{name: "a mended row keeps its place", runs: []string{"a=h 1 bad 2 ;b=h 3 ", "a=h 1 7 2 ;b=h 3 "}, chunk: 1, keyed: true, want: "1 7 2 3"},
+		{name: "a fixed row keeps its place", runs: []string{"a=h 1 bad 2 ;b=h 3 ", "a=h 1 7 2 ;b=h 3 "}, chunk: 1, keyed: true, want: "1 7 2 3"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -197,8 +197,8 @@ func TestLoadingAgain(t *testing.T) {
 	}
 }
 
-// TestMendedAndGrownAtRandom: bad lines are mended or deleted one by one while the file grows, and the chunk size changes.
-func TestMendedAndGrownAtRandom(t *testing.T) {
+// TestFixedAndGrownAtRandom: bad lines are fixed or deleted one by one while the file grows, and the chunk size changes.
+func TestFixedAndGrownAtRandom(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for seed := range uint64(100) {
 		dice, table := rand.New(rand.NewPCG(seed, 0)), &ledger{}

@@ -226,7 +226,7 @@ func (r *run) deliver(ctx context.Context, c *chunk) {
 		}
 	}
 	if out.result > already && r.history.Ordered {
-		r.stopped.Store(true) // or its rows, once they are mended, would replace later ones
+		r.stopped.Store(true) // or its rows, once they are fixed, would replace later ones
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -40,7 +40,7 @@ func (s *span) begins(in *bufio.Reader) bool {
 	return err == nil && checksum(head) == s.Head
 }
 
-// locate finds all of some chunks in a source. If the file has a part that failed, mending it may have moved them.
+// locate finds all of some chunks in a source. If the file has a part that failed, fixing it may have moved them.
 func (f *form) locate(ctx context.Context, s *Source, chunks []span) (found []span, _ error) {
 	end, gapless := int64(0), true
 	for i := range chunks {
@@ -68,7 +68,7 @@ func (f *form) locate(ctx context.Context, s *Source, chunks []span) (found []sp
 	return nil, errRewritten
 }
 
-// nextChunks is how many chunks are looked for at each line. Those of a mended file are only roughly in order.
+// nextChunks is how many chunks are looked for at each line. Those of a fixed file are only roughly in order.
 const nextChunks = 16
 
 // find reads up to the last of some chunks. They are at their offsets or, unless reach is 0, at any line before that offset.

@@ -18,7 +18,7 @@ type Reading struct {
 	Convert func(w io.Writer, r io.Reader, first bool) error
 	// After, if set, gives the Convert for a chunk that follows some bytes. It is for lines that depend on those before.
 	After func(before []byte) func(w io.Writer, r io.Reader, first bool) error
-	// Log says that the file may be rotated: renamed, and begun anew under its old name.
+	// Log says that the file may be rotated: renamed, and begun again under its old name.
 	Log bool
 	// Audit, if set, reads the bytes while they are cut, in a goroutine of its own, and returns
 	// more warnings.

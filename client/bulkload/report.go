@@ -235,7 +235,7 @@ func (r *Report) WriteText(w io.Writer) error {
 	case r.Status != Success && (r.passing || r.Interrupted):
 		p.line("run the same command again to load what is missing; what is loaded is not loaded twice (label prefix %s)", r.LabelPrefix)
 	case r.Status == Partial:
-		p.line("once the cause is mended, run the same command again: what is loaded is not loaded twice (label prefix %s)", r.LabelPrefix)
+		p.line("once the cause is fixed, run the same command again: what is loaded is not loaded twice (label prefix %s)", r.LabelPrefix)
 	case r.Status == Success && r.Chunks.AlreadyLoaded > 0:
 		p.line("to load the same bytes once more, use a label prefix other than %s", r.LabelPrefix)
 	}

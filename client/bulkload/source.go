@@ -226,7 +226,9 @@ func (s *Source) scan(ctx context.Context, decode func(io.Reader) io.Reader, use
 		w := bufio.NewWriter(spool) // it keeps an error that use may overlook
 		defer func() { failed = cmp.Or(failed, w.Flush()) }()
 		r = io.TeeReader(opened, w)
-		s.Stream, s.Unpack, s.held = io.MultiReader(io.NewSectionReader(spool, 0, noLimit), opened), "", both{spool, opened}
+		s.Stream = io.MultiReader(io.NewSectionReader(spool, 0, noLimit), opened)
+		s.Unpack = ""
+		s.held = both{spool, opened}
 	} else {
 		defer opened.Close()
 	}

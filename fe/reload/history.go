@@ -10,7 +10,7 @@ import (
 
 // History is what a table has of files.
 type History struct {
-	// Era changes when the table is emptied or created anew. Labels have to change with it, since the old ones stay in use.
+	// Era changes when the table is emptied or created again. Labels have to change with it, since the old ones stay in use.
 	Era string
 	// Ordered says that the later of two rows wins, and Replaces that a row which is loaded again does no harm.
 	Ordered, Replaces bool

@@ -11,7 +11,7 @@ const (
 	freeFailures = 10
 	delayStep    = 20 * time.Millisecond
 	maxDelay     = time.Second
-	// forgetAfter is how long an address must go without a failure to begin anew.
+	// forgetAfter is how long an address must go without a failure to begin again.
 	forgetAfter = 10 * time.Minute
 	// maxAddresses bounds the memory.
 	maxAddresses = 10_000

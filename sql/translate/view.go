@@ -55,7 +55,9 @@ func (e *expansion) leave() { e.open = e.open[:len(e.open)-1] }
 // view translates a view as a derived table, in the view's database. Its scope has no parent, so
 // that neither a WITH nor a column of the statement around it can capture a name.
 func (b *binder) view(db string, v *meta.Table) (q *logical.Query, cols []*logical.Column) {
-	before, tables, warnings := b.views, len(b.tree.Tables), len(b.rules.Warnings)
+	before := b.views
+	tables := len(b.tree.Tables)
+	warnings := len(b.rules.Warnings)
 	q, cols = b.expand(db, v)
 	if b.views.hidden == before.hidden {
 		return q, cols
@@ -70,7 +72,9 @@ func (b *binder) view(db string, v *meta.Table) (q *logical.Query, cols []*logic
 	}
 	// A write would make the view's own conversions fail, on hidden rows too. So it gets what a SELECT gets.
 	lenient := *b.env
-	lenient.Strict, b.views, b.tree.Tables = false, before, b.tree.Tables[:tables]
+	lenient.Strict = false
+	b.views = before
+	b.tree.Tables = b.tree.Tables[:tables]
 	defer b.setEnv(b.env)
 	b.setEnv(&lenient)
 	return b.view(db, v)

@@ -147,15 +147,15 @@ func resentAfterRemoval(s *session, a, b sender) {
 }
 
 func resentWithMoreGoodRows(s *session, a, _ sender) {
-	const path, points = "/write?db=mended", "m v=1i 1000000000\nm v=1000i 2000000000"
-	s.exec("CREATE DATABASE mended")
-	s.exec("CREATE TABLE mended.m (time DATETIME(6), v TINYINT) DUPLICATE KEY(time)")
+	const path, points = "/write?db=fixed", "m v=1i 1000000000\nm v=1000i 2000000000"
+	s.exec("CREATE DATABASE fixed")
+	s.exec("CREATE TABLE fixed.m (time DATETIME(6), v TINYINT) DUPLICATE KEY(time)")
 	a.want(path, points, 400, "1 of 2 points rejected")
 	a.want(path, points, 400, "1 of 2 points rejected")
-	s.want("SELECT v FROM mended.m", "1")
-	s.exec("ALTER TABLE mended.m MODIFY COLUMN v INT")
+	s.want("SELECT v FROM fixed.m", "1")
+	s.exec("ALTER TABLE fixed.m MODIFY COLUMN v INT")
 	a.want(path, points, 204, "")
-	s.want("SELECT max(v) FROM mended.m", "1000")
+	s.want("SELECT max(v) FROM fixed.m", "1000")
 }
 
 func directTokens(s *session, a, b sender) {
