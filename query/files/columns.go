@@ -109,7 +109,7 @@ func (r *reading) findColumns(ctx context.Context, names []string) ([]value.Colu
 func (r *reading) addKeys(set *columnSet, in *load.Input, limit int) error {
 	o, whole := r.json, []string{"row"}
 	o.Paths = []json.Path{{}}
-	err := decode(whole, whole, func(m *load.Mapping) load.Decoder { return json.NewDecoder(in, m, o) }, func(b *block.Block, _ *load.Rows) error {
+	err := decode(whole, whole, true, func(m *load.Mapping) load.Decoder { return json.NewDecoder(in, m, o) }, func(b *block.Block, _ *load.Rows) error {
 		for row := range b.Rows() {
 			for _, key := range json.Keys(b.Col(0).Raw(row)) {
 				set.add(key, stringType)

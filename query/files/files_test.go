@@ -148,6 +148,7 @@ func TestReadText(t *testing.T) {
 		{"format=json strip_outer_array=true json_root=$.r", `{"r":[{"k":true}]}`, "[k] [true] <nil>"},
 		{`format=json jsonpaths=["$.a.b","$.l[0]"]`, `{"a":{"b":1},"l":[2]}`, "[b c2] [1|2] <nil>"},
 		{"format=json", `[{"k":1}]`, "strip_outer_array"},
+		{"format=json", `{"Name":"a","name":"b"}`, "another value than an earlier key"},
 		{"format=json", `7`, "Expect json object"},
 		{"format=parquet", "PAR1", "not a Parquet file"},
 		{"format=parquet", "PAR1junk\x04\x00\x00\x00PAR1", "cannot read the file as Parquet"},

@@ -69,7 +69,7 @@ func (r *reading) readText(in *load.Input) error {
 	for i, c := range r.want {
 		wanted[i], from[i] = c.Name, i
 	}
-	return decode(r.names, wanted, func(m *load.Mapping) load.Decoder {
+	return decode(r.names, wanted, r.format == "json", func(m *load.Mapping) load.Decoder {
 		if r.format == "json" {
 			return json.NewDecoder(in, m, r.json)
 		}
@@ -83,12 +83,12 @@ func (r *reading) readText(in *load.Input) error {
 }
 
 // decode reads the wanted fields of rows as texts. A row that a load would filter is an error.
-func decode(fields, wanted []string, decoder func(*load.Mapping) load.Decoder, take func(*block.Block, *load.Rows) error) error {
+func decode(fields, wanted []string, lossless bool, decoder func(*load.Mapping) load.Decoder, take func(*block.Block, *load.Rows) error) error {
 	t := &meta.Table{}
 	for _, name := range wanted {
 		t.Columns = append(t.Columns, meta.Column{Name: name, Type: stringType, Nullable: true})
 	}
-	m, err := load.NewMapping(t, load.MappingOptions{Columns: fields, Strict: true, MaxRow: 2 * load.DefaultMaxRow})
+	m, err := load.NewMapping(t, load.MappingOptions{Columns: fields, Strict: true, Lossless: lossless, MaxRow: 2 * load.DefaultMaxRow})
 	if err != nil {
 		return err
 	}
