@@ -32,7 +32,7 @@ func (f *inflater) Decompress(packed []byte, codec kgo.CompressionCodecType) ([]
 		return nil, errNoRoom
 	}
 	out, err := f.Decompressor.Decompress(packed, codec)
-	records := hideHeaders(out)
+	out, records := dropHeaders(out)
 	if records == 0 {
 		records = countOldMessages(out)
 	}
@@ -43,26 +43,30 @@ func (f *inflater) Decompress(packed []byte, codec kgo.CompressionCodecType) ([]
 	return out, err
 }
 
-// hideHeaders counts the records of a batch, and sets the number of headers in each to 0. Jobs read no
-// headers, and the client would allocate 40 bytes for one that has 2. It finds the next record by its length.
-func hideHeaders(batch []byte) (records int) {
-	for ; ; records++ {
-		var record []byte
-		if record, batch = cutBytes(batch); len(record) == 0 {
-			return records
+// dropHeaders counts the records of a batch, and removes their headers in place. Jobs read no headers, and
+// the client would allocate 40 bytes for one that has 2. What is damaged stays, for the client to refuse.
+func dropHeaders(batch []byte) (out []byte, records int) {
+	for out = batch[:0]; ; records++ {
+		record, rest := cutBytes(batch)
+		if len(record) == 0 {
+			return append(out, batch...), records
 		}
-		_, record = cutNumber(record[1:]) // the time, after a byte of attributes
-		_, record = cutNumber(record)     // the offset
-		_, record = cutBytes(record)      // the key
-		_, record = cutBytes(record)      // the value
-		if len(record) > 0 {
-			record[0] = 0
+		_, headers := cutNumber(record[1:]) // the time, after a byte of attributes
+		_, headers = cutNumber(headers)     // the offset
+		_, headers = cutBytes(headers)      // the key
+		_, headers = cutBytes(headers)      // the value
+		if len(headers) > 1 {
+			kept := record[:len(record)-len(headers)]
+			out = append(append(binary.AppendVarint(out, int64(len(kept)+1)), kept...), 0)
+		} else {
+			out = append(out, batch[:len(batch)-len(rest)]...)
 		}
+		batch = rest
 	}
 }
 
 // countOldMessages is for the format before Kafka 0.11, which has no headers. Each message follows its
-// offset and its size. The offset begins with a zero byte, at which hideHeaders stops.
+// offset and its size. The offset begins with a zero byte, at which dropHeaders stops.
 func countOldMessages(set []byte) (messages int) {
 	for ; len(set) >= 12; messages++ {
 		set = set[min(len(set), 12+int(binary.BigEndian.Uint32(set[8:]))):]

@@ -66,8 +66,8 @@ func TestTinyRecordsCount(t *testing.T) {
 	}
 }
 
-// FuzzHideHeaders: the client gets the same messages, without headers.
-func FuzzHideHeaders(f *testing.F) {
+// FuzzDropHeaders: the client gets the same messages, without headers.
+func FuzzDropHeaders(f *testing.F) {
 	f.Add(slices.Concat(
 		encoded(kmsg.Record{Key: []byte("k"), Value: []byte("v"), Headers: make([]kmsg.Header, 200)}),
 		encoded(kmsg.Record{OffsetDelta: 1, TimestampDelta64: 1 << 40, Headers: []kmsg.Header{{Key: "a", Value: []byte("b")}}}),

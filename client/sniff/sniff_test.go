@@ -221,7 +221,7 @@ func TestHeaderOfANewTable(t *testing.T) {
 		{"1\tx\n2\ty\n\t\n", "", "[{c1 BIGINT} {c2 STRING}]1|x|2|y| ", "an empty row"},
 		{"a,b\nx,1\ny\nz,3\n", "", "line 3 has the wrong number of fields: 1, not 2, so no table is made", ""},
 		{"{\"a\":1}\n{\"a\":NaN}\n", "", "line 2 is not JSON (invalid character 'N'", ""},
-		{`[{"a":1},{"a":2}`, "", "the JSON array has no end", ""},
+		{`[{"a":1},{"a":2}`, "", "cannot read row 3 of the JSON: unexpected end", ""},
 		{`[[1,2],[3,4]]`, "", "this is a JSON array without objects", ""},
 		{`{"data":[{"a":1}]}`, "", "[{data JSON}]", "If the rows are in data"},
 		{"a,b\nx,1\n\ufeffa,b\ny,2\n", "", ab, "[line 3 is the header again"},

@@ -3,7 +3,7 @@ package fulltext
 import "math/bits"
 
 // revision is part of each filter's name. It must be raised if any text gets other words or
-// hashes, as by a new version of Unicode: older filters are then ignored (TestRevision).
+// hashes: older filters are then ignored (TestRevision).
 const revision = "1"
 
 // Field names the filters that have the words of a column by one analyzer.

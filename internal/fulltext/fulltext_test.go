@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"unicode"
 
 	"dorisgo/test/effort"
 )
@@ -125,8 +124,8 @@ func TestRevision(t *testing.T) {
 			text = text[:0]
 		}
 	}
-	got := fmt.Sprintf("%s %s %x %x %x", Field{Analyzer: unicodes}.Name(), unicode.Version, sum.Sum32(), Hash([]byte("error")), Hash([]byte("more than eight bytes")))
-	if want := "1:parser=unicode 15.0.0 93b60c53 2f9bfdc8cd01331c 63d4051a4a2c18d3"; got != want {
+	got := fmt.Sprintf("%s %x %x %x", Field{Analyzer: unicodes}.Name(), sum.Sum32(), Hash([]byte("error")), Hash([]byte("more than eight bytes")))
+	if want := "1:parser=unicode 93b60c53 2f9bfdc8cd01331c 63d4051a4a2c18d3"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -69,7 +69,7 @@ func literalsOf(re *syntax.Regexp, lowered bool) (out [][]byte) {
 	case syntax.OpLiteral:
 		text := []byte(string(re.Rune))
 		if lowered {
-			return bytes.FieldsFunc(bytes.ToLower(text), hasTwin)
+			return bytes.FieldsFunc(bytes.Map(toLower, text), hasTwin)
 		}
 		if re.Flags&syntax.FoldCase == 0 && !slices.Contains(re.Rune, utf8.RuneError) {
 			return [][]byte{text}
@@ -85,7 +85,7 @@ func literalsOf(re *syntax.Regexp, lowered bool) (out [][]byte) {
 // hasTwin reports whether a letter in lower case matches another such letter, as σ does ς.
 func hasTwin(r rune) bool {
 	for other := unicode.SimpleFold(r); other != r; other = unicode.SimpleFold(other) {
-		if unicode.ToLower(other) != r {
+		if toLower(other) != r {
 			return true
 		}
 	}
@@ -216,7 +216,7 @@ func (a Analyzer) normalized(r rune) rune {
 	if a.KeepCase || a.Parser != Unicode && r >= utf8.RuneSelf {
 		return r
 	}
-	return unicode.ToLower(r)
+	return toLower(r)
 }
 
 // sticks reports whether a character is one of those between which no word ends.
@@ -224,7 +224,7 @@ func (a Analyzer) sticks(r rune) bool {
 	if r < utf8.RuneSelf {
 		return r >= 0 && classes[r] != 0
 	}
-	return a.Parser == Unicode && unicode.IsLetter(r) && unicode.In(r, unicode.Latin, unicode.Greek, unicode.Cyrillic)
+	return a.Parser == Unicode && unicode.IsLetter(r) && isKnown(r) && unicode.In(r, unicode.Latin, unicode.Greek, unicode.Cyrillic)
 }
 
 // state finds or adds one.

@@ -90,10 +90,10 @@ func (s *Splitter) lower() {
 		case n == 2:
 			r = rune(lowerCase[r])
 		default:
-			r = unicode.ToLower(r)
+			r = toLower(r)
 		}
 		if utf8.RuneLen(r) != n {
-			s.set(bytes.ToLower(s.text))
+			s.set(bytes.Map(toLower, s.text))
 			return
 		}
 		utf8.EncodeRune(s.text[i:], r)
@@ -197,9 +197,9 @@ func (s *Splitter) findLetters() {
 	for at, size := 0, 0; at < len(s.text); at += size {
 		var r rune
 		r, size = utf8.DecodeRune(s.text[at:])
-		inWord := unicode.IsLetter(r) || unicode.IsNumber(r)
+		inWord := isLetterOrNumber(r)
 		switch {
-		case inWord && joinable && !isUnspaced(r), open && r >= utf8.RuneSelf && unicode.IsMark(r):
+		case inWord && joinable && !isUnspaced(r), open && r >= utf8.RuneSelf && isMark(r):
 			s.edges[len(s.edges)-1] = int32(at + size)
 		case inWord:
 			s.edges = append(s.edges, int32(at), int32(at+size))
@@ -256,7 +256,7 @@ func (s *Splitter) joinRuns() {
 func (s *Splitter) segment() {
 	for it := words.FromBytes(s.text); it.Next(); {
 		start, end := int32(it.Start()), int32(it.End())
-		if bytes.ContainsFunc(it.Value(), func(r rune) bool { return unicode.IsLetter(r) || unicode.IsNumber(r) }) && !s.isStopWord(start, end) {
+		if bytes.ContainsFunc(it.Value(), isLetterOrNumber) && !s.isStopWord(start, end) {
 			s.edges = append(s.edges, start, end)
 		}
 	}
