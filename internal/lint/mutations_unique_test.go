@@ -24,7 +24,9 @@ var uniqueMutations = []mutation{
 	{"by key: no trim past visible", "storage/replica/sweep.go", `min(t.mergeLimit(), t.graph.Last())`, `t.graph.Last()`, "storage", "TestLookupsOfOlderVersions"},
 	{"by key: a voided version does not show", "storage/rowio/reader.go", `min(r.Version, r.Last)`, `r.Version`, "storage", "TestLookupsBesideAPublish"},
 
-	{"merge-on-write: index and rowset are one batch", "storage/publish.go", `b.Check(p.Finish(b))`, `b.Check(rs.tablet.Root.WriteSync(func(own *record.Batch) { own.Check(p.Finish(own)) }))`, "storage", "TestUniqueCrash"},
+	{"merge-on-write: index and rowset are one batch", "storage/publish.go", `b.Check(decided.Finish(b))`, `b.Check(t.Root.WriteSync(func(own *record.Batch) { own.Check(decided.Finish(own)) }))`, "storage", "TestUniqueCrash"},
+	{"points: a clone resets the index", "storage/replica/clone.go", `t.series = nil`, ``, "storage", "TestPointsModel"},
+	{"points: groups commit in order", "meta/txn/order.go", `if !r.Spread {`, `if true {`, "test/sim", "TestACorrectionWinsAcrossAFailover"},
 	{"merge-on-write: versions in order", "storage/publish.go", `if p.Version > published+1 {`, `if false {`, "storage", "TestUniqueModel"},
 	{"merge-on-write: no merge past visible", "storage/replica/merge.go", `t.belowHole(visible)`, `t.belowHole(max(visible, published))`, "storage", "TestUniqueModel"},
 	{"merge-on-write: merged rows keep their addresses", "storage/rowio/deadrows.go", `rs.Seq, position+i))`, `rs.Seq, position+b.Rows()-1-i))`, "storage", "TestUniqueModel"},

@@ -39,7 +39,7 @@ var doors = []door{
 		"its reader trusts its input", "value/sets or internal/bitmap"},
 	{"github.com/twmb/murmur3", []string{"query/duck", "value/sets"},
 		"it serves SQL functions whose results must be Doris'", "hash/maphash"},
-	{"github.com/zeebo/xxh3", []string{"query/duck", "load/prometheus", "load/record"},
+	{"github.com/zeebo/xxh3", []string{"query/duck", "load/influx", "load/prometheus", "load/record"},
 		"it serves a SQL function, the ids of series and derived tokens", "hash/maphash"},
 	{"github.com/prometheus/prometheus", []string{"load/prometheus", "fe/promql", "bench/peers"},
 		"many of its packages bring the SDKs of clouds", "fe/promql"},

@@ -20,7 +20,7 @@ func BenchmarkDecode(b *testing.B) {
 	b.SetBytes(int64(len(body)))
 	b.ReportAllocs()
 	for b.Loop() {
-		if err := Decode(record.NewBatch(body, func(int) error { return nil }), time.Nanosecond, now); err != nil {
+		if err := Decode(record.NewBatch(body, func(int) error { return nil }), nil, time.Nanosecond, now); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -165,7 +165,7 @@ func TestDecode(t *testing.T) {
 		{
 			name: "one bad line among good ones",
 			body: `{"id":1,"s":"a"}` + "\n" + `{"id":2,"s":"x\.y"}` + "\n" + `{"id":3,"s":"b"}` + "\n",
-			want: []string{"1 | a | NULL", "3 | b | NULL"}, errors: []string{`in string escape code, at byte 16 near '.y"}' <- "{\"id\":2,\"s\":\"x\\.y\"}"`},
+			want: []string{"1 | a | NULL", "3 | b | NULL"}, errors: []string{` in string, at byte 16 near '.y"}' <- "{\"id\":2,\"s\":\"x\\.y\"}"`},
 		},
 		{
 			name: "rubbish behind a good value", table: id,

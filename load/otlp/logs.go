@@ -29,13 +29,7 @@ func addLog(w *writer, item proto.Message) error {
 	w.integer("severity_number", int64(r.SeverityNumber))
 	w.text("severity_text", r.SeverityText)
 	w.put("body", record.String, func(dst []byte) []byte { return appendText(dst, r.Body) })
-	w.put("log_attributes", record.Document, func(dst []byte) []byte {
-		if dst = appendAttributes(dst, r.Attributes); r.EventName == "" {
-			return dst
-		}
-		// A column of its own would turn the events of a sender without ALTER_PRIV into bad rows.
-		return append(appendString(reopen(dst, "otel.event.name"), r.EventName), '}')
-	})
+	w.attributesWith("log_attributes", r.Attributes, "otel.event.name", r.EventName)
 	if r.TimeUnixNano == unsetTime {
 		r.TimeUnixNano = 0
 	}

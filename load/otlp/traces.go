@@ -30,7 +30,7 @@ func addSpan(w *writer, item proto.Message) error {
 		w.time("end_time", s.EndTimeUnixNano)
 		w.integer("duration", int64(s.EndTimeUnixNano-s.StartTimeUnixNano)/1000)
 	}
-	w.attributes("span_attributes", s.Attributes)
+	w.attributesWith("span_attributes", s.Attributes, "otel.span.type", s.Type)
 	putArray(w, "events", s.Events, func(dst []byte, e *tracepb.Span_Event) []byte {
 		dst = appendTimestamp(append(dst, '{'), e.TimeUnixNano)
 		dst = appendString(append(dst, `,"name":`...), e.Name)

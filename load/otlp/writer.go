@@ -158,6 +158,17 @@ func (w *writer) attributes(column string, attributes []*commonpb.KeyValue) {
 	w.put(column, record.Document, func(dst []byte) []byte { return appendAttributes(dst, attributes) })
 }
 
+// attributesWith adds a field to the attributes, unless it is empty. A column of its own would turn the rows of a
+// sender without ALTER_PRIV into bad rows.
+func (w *writer) attributesWith(column string, attributes []*commonpb.KeyValue, key, text string) {
+	w.put(column, record.Document, func(dst []byte) []byte {
+		if dst = appendAttributes(dst, attributes); text == "" {
+			return dst
+		}
+		return append(appendString(reopen(dst, key), text), '}')
+	})
+}
+
 func putArray[T any](w *writer, column string, elements []T, appendOne func([]byte, T) []byte) {
 	w.put(column, record.Document, func(dst []byte) []byte { return appendList(dst, "[]", elements, appendOne) })
 }
