@@ -85,7 +85,7 @@ func answerBulk(h *bepb.DirectHead, b *record.Batch) *bepb.DirectReply {
 		}
 		switch {
 		case r.Reason != "":
-			text = append(text, itemError(r)...)
+			text = append(text, itemError(r, b.SharesQueue)...)
 			text = append(value.AppendQuoted(text, []byte(valid(r.Reason))), "}}}"...)
 		case r.Action == record.Delete, r.Outcome == record.Updated:
 			text = append(text, `"status":200}}`...)
@@ -98,8 +98,10 @@ func answerBulk(h *bepb.DirectHead, b *record.Batch) *bepb.DirectReply {
 
 // itemError is the item of a bad row, up to its reason. 429 is the one status for which every shipper that retries
 // single items does so.
-func itemError(r *record.Row) string {
+func itemError(r *record.Row, sharesQueue bool) string {
 	switch {
+	case r.Blocked() && sharesQueue:
+		return `"status":400,"error":{"type":"cluster_block_exception","reason":`
 	case r.Blocked():
 		return `"status":429,"error":{"type":"cluster_block_exception","reason":`
 	case r.Outcome == record.Exists:

@@ -16,7 +16,7 @@ import (
 // A row is blocked if nothing is wrong with it, but it cannot be stored until an operator acts. Its sender should keep
 // it and retry. However, most protocols can only retry a whole request, which would repeat the rows that were stored.
 // And to refuse those too would let one measurement without a table stop all the others of its sender. So a request
-// fails for its blocked rows only if it has stored no row. Otherwise they become bad rows.
+// fails for its blocked rows only if it has stored no row, and a retry holds up no other table (senders.go). Otherwise they become bad rows.
 
 // errBlocked ends a load that has blocked rows and no good one, before it puts them into t$rejected.
 var errBlocked = errors.New("no row can be stored")
@@ -35,7 +35,7 @@ func firstBlocked(b *record.Batch, rows []int32) (first *record.Row) {
 
 // retryIfBlocked fails a request that has blocked rows and has stored no row. Labels of series may be stored again.
 func retryIfBlocked(b *record.Batch) {
-	if slices.ContainsFunc(b.Rows, func(row record.Row) bool { return row.Reason == "" && row.Table.Layout != prometheus.SeriesLayout }) {
+	if b.SharesQueue || slices.ContainsFunc(b.Rows, func(row record.Row) bool { return row.Reason == "" && row.Table.Layout != prometheus.SeriesLayout }) {
 		return
 	}
 	for _, t := range b.Tables {

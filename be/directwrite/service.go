@@ -6,7 +6,7 @@
 // fields.go), which small parts of several requests share (share.go). A load that creates or updates documents by their
 // ids, or whose rows do not fit the table's key, runs under a table lease (change.go).
 // A remote write first stores the labels of its new series (series.go, known_series.go).
-// If rows cannot be stored until an operator acts, their sender may be told to retry (blocked.go).
+// If rows cannot be stored until an operator acts, their sender may be told to retry (blocked.go, senders.go).
 package directwrite
 
 import (
@@ -34,12 +34,14 @@ type Service struct {
 	overwrites, reloads hourlyTables
 	warnings            overwriteWarnings
 	series              knownSeries
+	senders             senders
 }
 
 // NewService returns a Service for a pipeline that stores its rows with w. memory is the backend's limit, or 0 for none.
 func NewService(p *ingest.Pipeline, w *write.Writer, memory int64) *Service {
 	return &Service{pipeline: p, writer: w, mappings: sync.Pool{New: func() any { return &ingest.KeptMapping{} }}, leases: write.Leases{Writer: w},
 		warnings: overwriteWarnings{byTable: map[int64]overwriteWarning{}},
+		senders:  senders{tables: map[senderKey][]storedTable{}},
 		sharer:   sharer{queues: map[queueKey]*queue{}},
 		series:   knownSeries{scopes: map[seriesScope]*idSet{}, limit: int(cmp.Or(memory, math.MaxInt64) / 16 / knownSeriesBytes)}}
 }

@@ -57,6 +57,7 @@ func (s *Service) Write(ctx context.Context, r *Request) (err error) {
 	}
 	if proceed := series == nil || series.store(ctx, b, parts); proceed {
 		storeAll(ctx, parts)
+		b.SharesQueue = s.senders.note(r.Head, b)
 		retryIfBlocked(b)
 	}
 	if b.Err() == nil { // or else each retry would report the rows again
@@ -97,10 +98,13 @@ func (s *Service) prepareAll(ctx context.Context, h *bepb.DirectHead, b *record.
 		switch {
 		case doriserr.Is(err, doriserr.NoPrivilege), doriserr.Is(err, doriserr.NoDatabasePrivilege):
 			denied++
-			if denied == len(parts) {
+			p.rejectAll(record.Denied, err.Error())
+			if denied < len(parts) {
+				continue
+			}
+			if sharesQueue := s.senders.note(h, b); !sharesQueue {
 				return nil, record.TableError{Table: t.Name, Err: err}
 			}
-			p.rejectAll(record.Denied, err.Error())
 		case err != nil:
 			return nil, record.TableError{Table: t.Name, Err: err}
 		case p.plan == nil && strings.EqualFold(h.Db, meta.InformationSchema): // where nobody can create a table

@@ -74,6 +74,8 @@ type Batch struct {
 	KnowsSeries func(id uint64, day int64) bool
 	// DatabaseTTL is the ttl that a new table would get. It is set only for remote writes.
 	DatabaseTTL string
+	// SharesQueue says that a retry of the blocked rows would hold up the sender's rows for other tables.
+	SharesQueue bool
 
 	texts  block.Cells
 	values []Value

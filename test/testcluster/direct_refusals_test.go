@@ -180,14 +180,24 @@ func TestBlockedRowsBesideOthers(t *testing.T) {
 		w.want(path, fmt.Sprint("days v=1 ", wrongClock), 400, "no partition")
 	}
 
-	// Shippers send single documents again.
+	// Shippers send single documents again, and nothing else meanwhile.
 	w.user = "root"
 	w.items("d/app", "201", `index - {"n":1}`)
 	w.user = "u"
-	w.want("/elasticsearch/d/_bulk", "{\"index\":{\"_index\":\"app\"}}\n{}\n{\"index\":{\"_index\":\"new\"}}\n{}\n", 200, `"status":201}},{"index":{"_index":"new","status":429`)
-	if got := refusalCount(c.FEs[0].Node.Metrics(true), "bulk", "cannot_create"); got != "1" {
+	doc := func(index, fields string) string {
+		return fmt.Sprintf("{\"index\":{\"_index\":%q}}\n{%s}\n", index, fields)
+	}
+	const bulk = "/elasticsearch/d/_bulk"
+	w.want(bulk, doc("new", ""), 503, "CREATE command denied")
+	w.want(bulk, doc("app", "")+doc("new", ""), 200, `"status":201}},{"index":{"_index":"new","status":400`)
+	w.want(bulk, doc("new", ""), 200, `"_index":"new","status":400`)
+	if got := refusalCount(c.FEs[0].Node.Metrics(true), "bulk", "cannot_create"); got != "3" {
 		t.Errorf("the counter is at %q", got)
 	}
+	w.want("/elasticsearch/closed/_bulk", doc("app", ""), 200, `"_index":"app","status":400`)
+	s.script("CREATE TABLE orders (id INT) UNIQUE KEY(id)\nCREATE USER v\nGRANT LOAD_PRIV ON d.* TO v")
+	w.user = "v"
+	w.want(bulk, doc("orders", `"id":1`)+doc("orders", `"id":2,"more":1`), 200, `"status":201}},{"index":{"_index":"orders","status":429`)
 }
 
 func TestTheStatusHasTheRefusalsOfEveryNode(t *testing.T) {
