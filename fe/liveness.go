@@ -86,12 +86,13 @@ func (n *Node) newHealth() *backends.Health {
 				if f := st.Frontend(n.Raft.ID()); f != nil {
 					all, self = st.Backends(), f.RPCAddr
 				}
-				if len(all) < 2 && len(st.Frontends()) < 2 {
-					all = nil // nobody else could take the work
+				if len(all) == 1 && len(st.Frontends()) < 2 && n.Backends.Local(all[0]) != nil {
+					all = nil // a standalone has no link that could fail
 				}
 			})
 			return all, self
 		},
+		Beats:  func(id int64) bool { return time.Since(n.Reports.LastBeats()[id].At) < 3*n.cfg.Heartbeat },
 		GiveUp: n.Backends.GiveUp, Ping: n.cfg.Pool.Ping, PingLarge: n.cfg.Pool.PingLarge, Tell: n.router.Avoid, TellBusy: n.router.SetBusy, Logger: n.log,
 	}
 }

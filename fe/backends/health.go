@@ -34,6 +34,8 @@ type Health struct {
 	PingLarge func(ctx context.Context, be peer.Node, padding []byte) error
 	// Cluster returns the backends to ping, and the address by which they know this frontend.
 	Cluster func() (backends []*meta.Backend, self string)
+	// Beats reports whether a backend's heartbeats arrive at this frontend. It may be nil.
+	Beats func(id int64) bool
 	// Tell gets the suspects after each poll.
 	Tell func(router.Suspects)
 	// TellBusy gets the backends that have too much work. It may be nil.
@@ -109,6 +111,7 @@ func (h *Health) follow(was, is sighting) sighting {
 	if is.Quiet < awayPolls {
 		is.present = was.present + 1
 	}
+	is.beats = is.Silent && h.Beats != nil && h.Beats(is.ID)
 	// Writes have to resume within 10 s of the loss of a zone, and a silent connection lasts for 15.
 	lostWithZone := was.Silent && was.Alive && !is.Alive && is.Site.Zone != ""
 	is.stuck = is.Answer.GetStuck() && h.verdict().suspects.Broken(is.ID)

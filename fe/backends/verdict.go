@@ -20,7 +20,9 @@ import (
 type Fault struct {
 	BackendID  int64
 	Disk, Slow bool
-	What       string
+	// Broken says that the backend's replicas are of no use to writes, and Unreached that they are of none to reads either.
+	Broken, Unreached bool
+	What              string
 }
 
 // sighting is what a poll has found of a backend. Releases up to 0.6.0 answer with nil.
@@ -31,6 +33,8 @@ type sighting struct {
 	present int
 	// stuck says that calls no longer wait for its disk.
 	stuck bool
+	// beats says that its heartbeats arrive here, which they do only at the leader.
+	beats bool
 }
 
 // settled reports whether the backend has answered for so long that a silence between it and others is the link's fault.
@@ -52,7 +56,7 @@ func judge(all []sighting, self string) *verdict {
 	v := &verdict{suspects: router.Suspects{}}
 	settled := slices.DeleteFunc(slices.Clone(all), func(s sighting) bool { return !s.settled() })
 	v.judgeDisks(settled)
-	v.judgePeers(settled, weights(all))
+	v.judgePeers(settled, slices.DeleteFunc(slices.Clone(all), func(s sighting) bool { return !s.Silent }), weights(all))
 	v.measureReach(all, self)
 	v.judgeOwnLinks(all, self)
 	// A broken backend gives up its groups and its clients, which only helps while enough others can take them.
@@ -68,6 +72,7 @@ func judge(all []sighting, self string) *verdict {
 
 func (v *verdict) blame(s sighting, level fepb.Suspicion, f Fault, format string, args ...any) {
 	v.suspects.Raise(s.ID, level)
+	f.Broken = level == fepb.Suspicion_BROKEN
 	f.BackendID, f.What = s.ID, "backend "+s.name()+" "+fmt.Sprintf(format, args...)
 	v.faults = append(v.faults, f)
 }
@@ -163,8 +168,8 @@ func weights(all []sighting) func(ids ...int64) int {
 	}
 }
 
-// judgePeers blames each bad link on the end that has more faults, or else on both.
-func (v *verdict) judgePeers(all []sighting, weight func(...int64) int) {
+// judgePeers blames each bad link on the end that has more faults, or else on both. silent are the backends that do not answer this frontend.
+func (v *verdict) judgePeers(all, silent []sighting, weight func(...int64) int) {
 	usual := median(all, func(s sighting) time.Duration { return micros(s.Answer.GetBestPeerUs()) })
 	links, faults := map[int64]badLinks{}, map[int64]int{}
 	total := 0
@@ -178,6 +183,12 @@ func (v *verdict) judgePeers(all []sighting, weight func(...int64) int) {
 	}
 	for _, s := range all {
 		l, level := links[s.ID], fepb.Suspicion_DOUBTFUL
+		total := total
+		for _, other := range silent {
+			if s.Answer != nil && !s.Answer.Peers[other.ID].GetSilent() { // the fault is this frontend's, and the two can still write together
+				total += weight(other.ID)
+			}
+		}
 		switch {
 		case !slices.ContainsFunc(l.peers, func(id int64) bool { return faults[id] <= faults[s.ID] }):
 			continue
@@ -233,9 +244,9 @@ func (v *verdict) judgeOwnLinks(all []sighting, self string) {
 		reaches := func(o sighting) bool { return o.settled() && o.Answer != nil && !o.Answer.Peers[s.ID].GetSilent() }
 		switch took := s.tripTo(self); {
 		case s.Narrow && s.Quiet > lostPolls:
-			v.blame(s, fepb.Suspicion_BROKEN, Fault{}, "answers pings, but larger messages from frontend %s do not reach it", self)
-		case s.Quiet > lostPolls+awayPolls && slices.ContainsFunc(all, reaches): // by now the others would have noticed a crash
-			v.blame(s, fepb.Suspicion_BROKEN, Fault{}, "runs, but cannot be reached by frontend %s", self)
+			v.blame(s, fepb.Suspicion_BROKEN, Fault{Unreached: true}, "answers pings, but larger messages from frontend %s do not reach it", self)
+		case s.Quiet > lostPolls+awayPolls && (s.beats || slices.ContainsFunc(all, reaches)): // by now the others would have noticed a crash
+			v.blame(s, fepb.Suspicion_BROKEN, Fault{Unreached: true}, "runs, but cannot be reached by frontend %s", self)
 		case s.Quiet > lostPolls:
 			v.suspects.Raise(s.ID, fepb.Suspicion_BROKEN)
 		case s.Silent:

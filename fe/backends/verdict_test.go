@@ -17,7 +17,7 @@ import (
 )
 
 // sightings are those of the backends 1 to n after some events. 1x2 is a link on which 1 does not reach 2, and 1~2 a slow
-// one. In place of a backend, f is the frontend and d the disk. 1A is in a zone, 1+ has just started, and 1o is of an older release.
+// one. In place of a backend, f is the frontend and d the disk. 1A is in a zone, 1+ has just started, 1b sends heartbeats, and 1o is of an older release.
 func sightings(n int, events string) []sighting {
 	all := make([]sighting, n)
 	for i := range all {
@@ -40,6 +40,8 @@ func sightings(n int, events string) []sighting {
 			s.present = 1
 		case 'A', 'B', 'C':
 			s.Site.Zone = e[1:]
+		case 'b':
+			s.Alive, s.beats = true, true
 		case 'o':
 			s.Answer = nil
 		case 'd':
@@ -75,7 +77,11 @@ func TestVerdict(t *testing.T) {
 		{3, "1xd 2xd", "1:SILENT 2:SILENT", "[3] [3]", "backend be:1 has a disk that hangs"},
 		{2, "1x2", "1:SILENT 2:SILENT", "", "backend be:1 cannot reach"},
 		{3, "fx1", "1:BROKEN", "[2 3] [2 3]", "backend be:1 runs, but cannot be reached by frontend fe"},
-		{3, "fx1 2x1 3x1", "1:BROKEN", "", ""}, // a crash, which heartbeats show
+		{3, "fx1 2x1 3x1", "1:BROKEN", "", ""},                                                                    // a crash, which heartbeats show
+		{3, "fx2 1x3", "1:DOUBTFUL 2:BROKEN 3:DOUBTFUL", "[1 3] [1 3]", "backend be:1 cannot reach backend be:3"}, // each can write with 2
+		{3, "fx2 1x2 3x2 1x3", "1:SILENT 2:BROKEN 3:SILENT", "[] []", "backend be:1 cannot reach backend be:3"},
+		{1, "fx1 1b", "1:SILENT", "", "backend be:1 runs, but cannot be reached by frontend fe"},
+		{1, "fx1", "1:BROKEN", "", ""},
 		{3, "1xf", "", "[1 2 3] [2 3]", "backend be:1 runs, but cannot reach frontend fe"},
 		{3, "f~1", "1:SLOW", "", "backend be:1 has a slow link: a round trip takes 200 ms to frontend fe"},
 		{6, "1x3 1x4 1x5 1x6 2x3 2x4 2x5 2x6", "1:BROKEN 2:BROKEN", "", "backend be:1 cannot reach"},

@@ -1,8 +1,10 @@
 package show
 
+import "dorisgo/fe/backends"
+
 // The cures of links and disks, whichever node has them.
 const (
-	cureLink = "check the firewalls, network policies, routes and MTUs between these nodes. Dropping a node does not help"
+	cureLink = "check the firewalls, network policies, routes and MTUs between these nodes, and their advertise_host. Dropping a node does not help"
 	cureDisk = "check that disk and the kernel's log. If the disk fails, replace it"
 )
 
@@ -23,4 +25,18 @@ func (s *Server) nodeFaults() (failing, slow []Problem) {
 		}
 	}
 	return failing, slow
+}
+
+// brokenBackends has the worst fault of each broken backend.
+func (s *Server) brokenBackends() map[int64]backends.Fault {
+	if s.Cluster.Faults == nil {
+		return nil
+	}
+	broken := map[int64]backends.Fault{}
+	for _, f := range s.Cluster.Faults() {
+		if f.Broken && !broken[f.BackendID].Unreached {
+			broken[f.BackendID] = f
+		}
+	}
+	return broken
 }

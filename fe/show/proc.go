@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/backends"
 	"dorisgo/fe/result"
 	"dorisgo/meta"
 	"dorisgo/meta/prop"
@@ -50,30 +51,34 @@ type tabletHealth struct {
 	unavailable, atRisk int
 }
 
-func (h *tabletHealth) add(want int, visible int64, t *tabletState) {
+// add counts a tablet. broken has the backends that send heartbeats, but are of no use.
+func (h *tabletHealth) add(want int, visible int64, t *tabletState, broken map[int64]backends.Fault) {
 	h.tablets++
 	alive, complete, staying := 0, 0, 0
-	holders := 0
+	holders, writable := 0, 0
 	for i := range t.replicas {
 		r := &t.replicas[i]
 		if !r.Cloning {
 			holders++
 		}
 		status := r.status(visible)
-		if status == "DEAD" {
+		if status == "DEAD" || broken[r.BackendID].Unreached {
 			continue
 		}
 		alive++
 		if status == "OK" && !r.Cloning {
 			complete++
+			if !broken[r.BackendID].Broken {
+				writable++
+			}
 			if !r.backend.Decommissioned {
 				staying++
 			}
 		}
 	}
-	if majority := holders/2 + 1; complete < majority {
+	if majority := holders/2 + 1; writable < majority {
 		h.unavailable++
-	} else if complete == majority {
+	} else if writable == majority {
 		h.atRisk++
 	}
 	switch {
@@ -106,12 +111,13 @@ func showTabletHealth(_ context.Context, s *request, _ *ddl.Show) (*Result, erro
 	for _, c := range s.Cluster.Repairs.Running() {
 		cloning[c.Tablet] = true
 	}
+	broken := s.brokenBackends()
 	for _, d := range dbs {
 		var h tabletHealth
 		for _, t := range tables[d.ID] {
 			for _, p := range s.statesOf(t.Partitions) {
 				for i := range p.tablets {
-					h.add(int(t.Props.ReplicationNum), p.version.Visible, &p.tablets[i])
+					h.add(int(t.Props.ReplicationNum), p.version.Visible, &p.tablets[i], broken)
 					if cloning[p.tablets[i].ID] {
 						h.cloning++
 					}
