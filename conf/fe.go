@@ -126,7 +126,7 @@ type FE struct {
 	ZoneDelay        Int  `key:"zone_repair_delay_second" default:"1800" range:"0..604800" mutable:"true" doc:"how long all backends of a zone may be away before their replicas are rebuilt in other zones, in seconds. Tablets without a majority wait only for tablet_repair_delay_factor_second"`
 	CloneSlots       Int  `key:"schedule_slot_num_per_hdd_path" default:"4" range:"1..100" mutable:"true" doc:"maximum number of replicas that are copied to or from one backend at the same time"`
 	MaxBalancing     Int  `key:"max_balancing_tablets" default:"100" range:"1..100000" mutable:"true" doc:"maximum number of tablets that are moved at the same time to balance the backends"`
-	HighWatermark    Int  `key:"storage_high_watermark_usage_percent" default:"85" range:"1..100" mutable:"true" doc:"disk usage above which a backend gets no more replicas, in percent"`
+	HighWatermark    Int  `key:"storage_high_watermark_usage_percent" default:"85" range:"1..100" mutable:"true" doc:"disk usage above which a backend gets no more replicas, and some of its own move to backends that have room, in percent"`
 	DisableScheduler Bool `key:"disable_tablet_scheduler" default:"false" mutable:"true" doc:"neither repair nor move replicas"`
 	DisableBalance   Bool `key:"disable_balance" default:"false" mutable:"true" doc:"do not move replicas to balance the backends, or to spread them over zones and machines"`
 	CheckStart       Int  `key:"consistency_check_start_time" default:"23" range:"0..23" mutable:"true" doc:"hour of the day, by the frontend's clock, from which the replicas of tablets are compared with each other"`

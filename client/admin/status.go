@@ -122,6 +122,15 @@ func Look(ctx context.Context, c Runner) (*Status, error) {
 // fullDisk is the use of a backend's disks, in percent, from which on somebody should know.
 const fullDisk = 85
 
+// isFull leaves out the trash, which a backend empties when it needs the space.
+func (b *Backend) isFull() bool {
+	trash := 0.0
+	if b.Trash != nil && b.Total != nil && *b.Total > 0 {
+		trash = 100 * float64(*b.Trash) / float64(*b.Total)
+	}
+	return b.UsedPercent != nil && *b.UsedPercent-trash >= fullDisk
+}
+
 // judge finds what is wrong, and adds what the leader has found.
 func (s *Status) judge(lost []Txn, found ...row) {
 	s.Problems = []Problem{}
@@ -167,9 +176,17 @@ func (s *Status) judge(lost []Txn, found ...row) {
 		case b.Problem != "" && !b.Leaving:
 			add("replace the disk, or take it out of storage_root_path, and restart the backend", "backend %s: %s", b.Address, b.Problem)
 		}
-		if b.UsedPercent != nil && *b.UsedPercent >= fullDisk {
-			add("add a backend, or drop what is not needed", "the disks of backend %s are %.0f %% full", b.Address, *b.UsedPercent)
+		if b.isFull() {
+			where := ""
+			if b.Zone != "" { // replicas stay in their zones
+				where = " in zone " + b.Zone
+			}
+			add("add a backend"+where+", or drop what is not needed", "the disks of backend %s are %.0f %% full", b.Address, *b.UsedPercent)
 		}
+	}
+	start := "start the backends that are down"
+	if slices.ContainsFunc(found, func(r row) bool { return r["Kind"] == "link" }) {
+		start = "repair the links that are named below, and start any backend that is down"
 	}
 	for _, d := range s.Databases {
 		if s.Leader == "" { // the counts are outdated, and nobody copies replicas
@@ -177,10 +194,10 @@ func (s *Status) judge(lost []Txn, found ...row) {
 		}
 		damaged := slices.ContainsFunc(found, func(r row) bool { return r["Kind"] == "damaged_tablet" && r["DbName"] == d.DB })
 		if d.Unreadable > 0 && (!damaged || slices.ContainsFunc(s.Backends, func(b Backend) bool { return !b.Alive })) {
-			add("start the backends that are down. To see the tables: dorisgo table list "+d.DB, "%d tablets of database %s have no whole replica that answers: queries of their tables fail", d.Unreadable, d.DB)
+			add(start+". To see the tables: dorisgo table list "+d.DB, "%d tablets of database %s have no whole replica that answers: queries of their tables fail", d.Unreadable, d.DB)
 		}
 		if n := d.Missing + d.Behind; n > 0 {
-			cure := "start the backends that are down. After a minute their replicas are copied to others, if there are enough"
+			cure := start + ". After a minute their replicas are copied to others, if there are enough"
 			if slices.ContainsFunc(s.Backends, func(b Backend) bool { return !b.Alive && b.Zone != "" }) {
 				cure += ". If their whole zone is down, that waits for zone_repair_delay_second"
 			}

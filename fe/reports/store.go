@@ -69,8 +69,15 @@ type Beat struct {
 }
 
 // Full reports whether a share of the backend's disks, in percent, is in use.
-func (b Beat) Full(percent int) bool {
-	return b.TotalBytes > 0 && (b.TotalBytes-b.AvailBytes)*100 >= b.TotalBytes*int64(percent)
+func (b Beat) Full(percent int) bool { return b.TotalBytes > 0 && b.Beyond(percent) >= 0 }
+
+// Beyond is by how many bytes the use exceeds a share. The trash does not count, since a backend empties it when it needs the space.
+func (b Beat) Beyond(percent int) int64 {
+	used := b.TotalBytes - b.AvailBytes
+	if b.TrashBytes != nil && b.Shortage == 0 { // otherwise it could not
+		used -= *b.TrashBytes
+	}
+	return used - b.TotalBytes*int64(percent)/100
 }
 
 // NoteBeat replaces a backend's heartbeat, and returns the last one. Findings stay until the backend sends others or restarts.

@@ -93,6 +93,7 @@ func (p *planner) balance(tables []*meta.Table) (done bool) {
 	}
 	b.pieces = slices.DeleteFunc(b.pieces, func(x piece) bool { return x.sizes == nil })
 	b.measure()
+	b.relieveAll()
 	groups := p.peers()
 	for i := range b.pieces {
 		if x := &b.pieces[i]; x.current && slices.ContainsFunc(x.shares, func(sh share) bool { return sh.replicas > 1 }) {
@@ -227,7 +228,7 @@ func (b *balancer) even(backends []*meta.Backend, pieces []piece, s scale, allow
 		if from == 0 {
 			continue
 		}
-		if b.filled[to.ID] = !b.takes(to, x.part.Tablets[i]); !b.filled[to.ID] {
+		if b.filled[to.ID] = !b.fits(to, x.part.Tablets[i]); !b.filled[to.ID] {
 			fromLoad, toLoad := s.load[from]-s.of(x, i), s.load[to.ID]+s.of(x, i)
 			b.plan(x, i, from, to.ID)
 			s.load[from], s.load[to.ID] = fromLoad, toLoad

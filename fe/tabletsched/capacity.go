@@ -14,6 +14,10 @@ const (
 	arrivalMs = 10_000
 	// arrivalFactor leaves a new replica room for its first merges.
 	arrivalFactor = 2
+	// headroom is how far below the watermark balancing leaves a disk, in percent of its size, so that it can grow for a while.
+	headroom = 5
+	// reliefPauseMs is how long a backend may take to remove a dropped replica, and to report that.
+	reliefPauseMs = 15_000
 )
 
 // arrival is a new replica, and when it was last planned or cloning.
@@ -66,4 +70,50 @@ func (p *planner) sizeOf(tablet *meta.Tablet) (bytes int64) {
 		bytes = max(bytes, report.GetBytes())
 	}
 	return bytes
+}
+
+// fits reports whether a backend keeps its headroom with a replica of a tablet.
+func (b *balancer) fits(to *meta.Backend, tablet *meta.Tablet) bool {
+	return b.hasRoom(to, b.sizeOf(tablet)+b.in.Beats[to.ID].TotalBytes*headroom/100)
+}
+
+// relieveAll moves replicas off the disks that are above the watermark. A small one would otherwise stay full, since it has the fewest bytes.
+func (b *balancer) relieveAll() {
+	m := b.in.Memory
+	for _, be := range m.backends {
+		if b.in.NowMs >= m.reliefMs && be.InService() && b.in.Beats[be.ID].Full(b.in.Limits.HighWatermark) {
+			b.relieve(be.ID)
+		}
+	}
+	for _, from := range b.leaving {
+		if b.in.Beats[from].Full(b.in.Limits.HighWatermark) {
+			m.reliefMs = b.in.NowMs + reliefPauseMs
+		}
+	}
+}
+
+// relieve plans the moves that give a backend its headroom, each to the backend with the fewest bytes.
+func (b *balancer) relieve(from int64) {
+	excess := b.in.Beats[from].Beyond(b.in.Limits.HighWatermark - headroom)
+	for at := range b.pieces {
+		x := &b.pieces[at]
+		for i, tablet := range x.part.Tablets {
+			if excess <= 0 || b.moving >= b.in.Limits.MaxBalancing {
+				return
+			}
+			if x.weight == 0 || x.sizes[i] == 0 {
+				continue
+			}
+			var best *meta.Backend
+			for _, to := range b.in.Memory.backends {
+				if b.movable(x, tablet, from, to) && b.fits(to, tablet) && (best == nil || b.bytes.load[to.ID] < b.bytes.load[best.ID]) {
+					best = to
+				}
+			}
+			if best != nil {
+				b.plan(x, i, from, best.ID)
+				excess -= x.sizes[i]
+			}
+		}
+	}
 }

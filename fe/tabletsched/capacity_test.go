@@ -70,3 +70,24 @@ func TestASmallDiskStopsAtTheWatermark(t *testing.T) {
 		}
 	}
 }
+
+// The small disk has no more bytes than the others, and its heartbeats show a dropped replica 10 s late.
+func TestADiskAboveTheWatermarkGetsItsHeadroom(t *testing.T) {
+	const size, replicas = 10 << 20, 18
+	for trash, want := range map[int64]int{0: 15, 2 * size: replicas} {
+		s := newSized(newCluster(t, 4))
+		s.daily("t", "", 1, 0, 24, size)
+		small := s.backends()[0]
+		for second := range 120 {
+			if second%10 == 0 {
+				used := int64(s.count()[small]) * size
+				s.in.Beats = map[int64]reports.Beat{small: {AvailBytes: 19*size + size/2 - used, TotalBytes: 19*size + size/2, TrashBytes: &trash}}
+			}
+			s.in.NowMs += 1000
+			s.step(s.in)
+		}
+		if n := s.count()[small]; n != want {
+			t.Errorf("with %d bytes of trash, the small backend keeps %d replicas, want %d", trash, n, want)
+		}
+	}
+}

@@ -29,6 +29,8 @@ type Memory struct {
 	leaving map[int64]int64
 	// arrivals are the recent new replicas.
 	arrivals map[Add]arrival
+	// reliefMs is when replicas may next be moved off full disks.
+	reliefMs int64
 	// unsized says that the last plan lacked the size of some tablet, as plans have since unsizedMs.
 	unsized   bool
 	unsizedMs int64

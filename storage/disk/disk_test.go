@@ -93,6 +93,22 @@ func TestCheckSpace(t *testing.T) {
 	}
 }
 
+// Replicas that move away go to the trash first, which would be emptied for the next load.
+func TestNewTrashEndsAShortage(t *testing.T) {
+	fs := &sizedDisk{vfs.NewMem(), 3 * testFloor}
+	r, err := Open(t.Context(), "/r", testOptions(fs))
+	must(t, err)
+	defer r.Close()
+	if err := r.CheckSpace(2*testFloor+3, false); !errors.Is(err, ErrRefused) || r.Info().Shortage != RefusesLoads {
+		t.Errorf("a large load: %v, %+v", err, r.Info())
+	}
+	must(t, fsutil.WriteFile(fs, "/r/data/old", []byte("rows")))
+	must(t, r.ToTrash(r.DataDir(), "old", "replica"))
+	if info := r.Info(); info.Shortage != NoShortage {
+		t.Errorf("with enough trash: %+v", info)
+	}
+}
+
 // A disk that hangs stalls Pebble too, and must not pass for a busy one.
 func TestAnEndlessStallDoesNotCount(t *testing.T) {
 	now := time.Now()

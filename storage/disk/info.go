@@ -13,8 +13,9 @@ const (
 
 // refusal is a write of so many bytes that was refused.
 type refusal struct {
-	at    time.Time
-	bytes int64
+	at time.Time
+	// trash is what could not be removed for it.
+	bytes, trash int64
 }
 
 // Shortage is what a root refuses for lack of space.
@@ -31,7 +32,7 @@ const (
 func (r *Root) shortage(free int64) Shortage {
 	need := r.floor()
 	if last := r.refusal.Load(); last != nil && r.opts.Now().Sub(last.at) < refusalCounts {
-		need += last.bytes
+		need += max(0, last.bytes-max(0, r.trash.bytes.Load()-last.trash)) // newer trash would make way for it
 	}
 	switch {
 	case r.opts.MinFreeBytes < 0:

@@ -105,7 +105,7 @@ func (r *Root) CheckSpace(bytes int64, reserve bool) error {
 		}
 		r.ballast.refused.Add(1)
 		if !reserve {
-			r.refusal.Store(&refusal{r.opts.Now(), bytes})
+			r.refusal.Store(&refusal{r.opts.Now(), bytes, r.trash.bytes.Load()})
 		}
 		return errNoSpace(
 			"disk %s exceed capacity limit, path: %s: it has %d MB free, and %d MB must stay free; free disk space or add a storage root, then try again",
