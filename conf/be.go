@@ -68,7 +68,7 @@ type BE struct {
 	ReplayThreads  Int  `key:"group_commit_relay_wal_threads" default:"10" range:"1..1024" doc:"maximum number of WALs that are replayed at the same time"`
 	ReplayRetries  Int  `key:"group_commit_replay_wal_retry_num" default:"10" range:"1..1000" doc:"for how many failed replays of a WAL the pause before the next attempt grows. After that, attempts continue with the longest pause"`
 	ReplayPause    Int  `key:"group_commit_replay_wal_retry_interval_seconds" default:"5" range:"1..86400" doc:"first pause between replay attempts, in seconds"`
-	ReplayPauseMax Int  `key:"group_commit_replay_wal_retry_interval_max_seconds" default:"1800" range:"1..86400" doc:"longest pause between replay attempts, in seconds"`
+	ReplayPauseMax Int  `key:"group_commit_replay_wal_retry_interval_max_seconds" default:"60" range:"1..86400" doc:"longest pause between replay attempts, in seconds"`
 	WaitInternal   Bool `key:"wait_internal_group_commit_finish" default:"false" mutable:"true" doc:"answer every group commit load only when its rows are visible, even in async_mode"`
 
 	_ struct{} `section:"Stream Load"`

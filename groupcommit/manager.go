@@ -50,7 +50,7 @@ type Options struct {
 	MaxWALsPerTable int
 	// ReplayRetryNum, ReplayRetryInterval and ReplayRetryMax are
 	// group_commit_replay_wal_retry_num, …_interval_seconds and
-	// …_interval_max_seconds: 10, 5 s, 1800 s.
+	// …_interval_max_seconds: 10, 5 s, 60 s.
 	ReplayRetryNum      int
 	ReplayRetryInterval time.Duration
 	ReplayRetryMax      time.Duration
@@ -100,7 +100,7 @@ func (o *Options) setDefaults() {
 	o.MaxWALsPerTable = cmp.Or(o.MaxWALsPerTable, 10)
 	o.ReplayRetryNum = cmp.Or(o.ReplayRetryNum, 10)
 	o.ReplayRetryInterval = cmp.Or(o.ReplayRetryInterval, 5*time.Second)
-	o.ReplayRetryMax = cmp.Or(o.ReplayRetryMax, 1800*time.Second)
+	o.ReplayRetryMax = cmp.Or(o.ReplayRetryMax, time.Minute)
 	o.ReplayThreads = cmp.Or(o.ReplayThreads, 10)
 	o.CommitTimeout = cmp.Or(o.CommitTimeout, 180*time.Second)
 }

@@ -18,10 +18,13 @@ func TestAReplayFollowsSoonAfterItsCauseHasGone(t *testing.T) {
 		reader func(n *node)
 		within time.Duration
 	}{
-		"a clone has ended":    {doriserr.FewReplicas, func(*node) {}, fewReplicasPause},
-		"an UPDATE waits":      {doriserr.SchemaChanged, func(n *node) { n.SealThrough(1, 100) }, wantedPause},
-		"a session waits":      {doriserr.SchemaChanged, func(n *node) { n.Want(1, 100) }, wantedPause},
-		"a reader of all asks": {doriserr.SchemaChanged, func(n *node) { n.Flush(context.Background(), 1, 100) }, wantedPause},
+		"a clone has ended":             {doriserr.FewReplicas, func(*node) {}, fewReplicasPause},
+		"an earlier group is committed": {doriserr.Blocked, func(*node) {}, askEvery},
+		"the other holder is done":      {doriserr.StaleEpoch, func(*node) {}, askEvery},
+		"nobody tells":                  {doriserr.SchemaChanged, func(*node) {}, time.Minute},
+		"an UPDATE waits":               {doriserr.SchemaChanged, func(n *node) { n.SealThrough(1, 100) }, wantedPause},
+		"a session waits":               {doriserr.SchemaChanged, func(n *node) { n.Want(1, 100) }, wantedPause},
+		"a reader of all asks":          {doriserr.SchemaChanged, func(n *node) { n.Flush(context.Background(), 1, 100) }, wantedPause},
 	} {
 		bubble(t, func(t *testing.T) {
 			f, mended := newFSM(t), &atomic.Bool{}

@@ -407,10 +407,10 @@ func TestRetryDelay(t *testing.T) {
 	m := &Manager{}
 	m.opts.setDefaults()
 	var got []string
-	for i := range 13 {
+	for i := range 6 {
 		got = append(got, m.retryDelay(i).String())
 	}
-	if s := strings.Join(got, " "); s != "5s 10s 20s 40s 1m20s 2m40s 5m20s 10m40s 21m20s 30m0s 30m0s 30m0s 30m0s" {
+	if s := strings.Join(got, " "); s != "5s 10s 20s 40s 1m0s 1m0s" {
 		t.Fatal(s)
 	}
 }

@@ -240,8 +240,12 @@ func (t *table) attempted(p *parked, err error) {
 	m.counters.ReplayFailures.Add(1)
 	p.attempts++
 	pause := m.retryDelay(p.attempts)
-	if doriserr.Is(err, doriserr.FewReplicas) {
+	switch doriserr.KindOf(err) {
+	case doriserr.FewReplicas:
 		pause = min(pause, fewReplicasPause)
+	case doriserr.Blocked, doriserr.StaleEpoch: // it waits for another group or holder, and longer pauses would add up along the table's groups
+		pause = min(pause, askEvery)
+	default:
 	}
 	p.tried, p.due = time.Now(), time.Now().Add(pause)
 	if p.state == recycled && !p.retried {

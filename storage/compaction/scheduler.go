@@ -66,15 +66,15 @@ func (s *Scheduler) Run(ctx context.Context) error {
 const (
 	// longestRest is the longest pause after a merge.
 	longestRest = 10 * time.Second
-	// A tablet waits this long after a merge that failed, and after one that was not begun for
-	// lack of space. The others continue meanwhile.
-	retryFailed, retryRefused = 5 * time.Minute, 5 * time.Second
+	// After a merge that failed, a tablet's pause doubles from firstRetry to lastRetry. One that was not begun for
+	// lack of space has cost nothing, and does not lengthen it. The other tablets continue meanwhile.
+	firstRetry, lastRetry = 5 * time.Second, 5 * time.Minute
 )
 
 // compact is one compactor. It yields to loads: after each merge it rests for as long
 // as that took, unless the tablet has enough files for another.
 func (s *Scheduler) compact(ctx context.Context, sizes tablet.Sizes, queue *Queue) error {
-	notBefore := map[int64]time.Time{}
+	notBefore, pauses := map[int64]time.Time{}, map[int64]time.Duration{}
 	due := newRanking(queue, s.rowsets)
 	for {
 		id, ok := due.next(ctx)
@@ -85,17 +85,19 @@ func (s *Scheduler) compact(ctx context.Context, sizes tablet.Sizes, queue *Queu
 		if start.Before(notBefore[id]) {
 			continue // it is asked for again then
 		}
+		pause := pauses[id]
 		delete(notBefore, id)
+		delete(pauses, id)
 		late := s.tablets.Backlog(id) > 0
 		did, err := s.tablets.Compact(ctx, id, sizes)
 		switch {
 		case err != nil && ctx.Err() == nil:
 			s.log.Warn("compaction failed, will retry later", "tablet_id", id, "err", err)
-			pause := retryFailed
+			pause = min(max(2*pause, firstRetry), lastRetry)
 			if errors.Is(err, disk.ErrRefused) {
-				pause = retryRefused
+				pause = firstRetry
 			}
-			notBefore[id] = time.Now().Add(pause)
+			notBefore[id], pauses[id] = time.Now().Add(pause), pause
 			time.AfterFunc(pause, func() { queue.Want(id) })
 		case did:
 			s.Want(id) // what came out may be part of the next run

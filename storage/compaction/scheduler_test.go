@@ -36,15 +36,16 @@ func (o *oneTablet) Err() error                      { return nil }
 
 // A merge that was refused for lack of space has cost nothing, so it is tried again soon.
 func TestFailedMergesAreRetried(t *testing.T) {
-	for err, pause := range map[error]time.Duration{disk.ErrRefused: 5 * time.Second, errors.New("broken"): 5 * time.Minute} {
+	// The others pause for 5, 10, 20, 40, 80, 160, 300 and 300 s.
+	for err, want := range map[error]int{disk.ErrRefused: 184, errors.New("broken"): 9} {
 		synctest.Test(t, func(t *testing.T) {
 			tablets := &oneTablet{err: err}
 			s := NewScheduler(tablets, 2000, slog.New(slog.DiscardHandler))
 			s.Want(1)
 			time.AfterFunc(time.Second, func() { s.Want(1) }) // too early
-			ctx, cancel := context.WithTimeout(t.Context(), 3*pause+time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), 916*time.Second)
 			defer cancel()
-			if ended := s.Run(ctx); ended != nil || tablets.tries.Load() != 4 {
+			if ended := s.Run(ctx); ended != nil || int(tablets.tries.Load()) != want {
 				t.Errorf("%v: %d tries, %v", err, tablets.tries.Load(), ended)
 			}
 		})
