@@ -243,6 +243,12 @@ func TestAnUnknownNameFallsBackToAnOwnAddress(t *testing.T) {
 			t.Errorf("of %s, gossip chooses %s", own, got)
 		}
 	}
+	addrs, _ := net.InterfaceAddrs()
+	for host, want := range map[string]string{"localhost": ownIP(addrs).String(), "127.0.1.1": "127.0.1.1"} {
+		if got := advertisedIP(host, net.IPv4zero); got != want {
+			t.Errorf("for %s, gossip advertises %s, want %s", host, got, want)
+		}
+	}
 	for _, bound := range []net.IP{net.IPv4zero, net.IPv6zero} {
 		if got := net.ParseIP(advertisedIP("", bound)); got == nil || got.IsUnspecified() {
 			t.Errorf("bound to %s, gossip advertises %s", bound, got)
