@@ -33,6 +33,7 @@ func (n *Node) startPeriodicTasks() {
 	n.every(removeEvery, "cannot remove dropped replicas", func(ctx context.Context) error { return n.removeGoneSince(ctx, &gone) })
 	n.every(adoptEvery, "cannot take salvaged WAL files back", n.Groups.Adopt)
 	n.every(n.cfg.Heartbeat, "cannot record the names of partitions", n.orphans.noteNames)
+	n.every(n.cfg.Heartbeat, "cannot record the addresses of the frontends", n.recordFrontends())
 	n.every(time.Hour, "cannot remove old WAL files", n.sweepWALs)
 	n.every(derivedEvery, "cannot remove derived files", func(context.Context) error {
 		n.exporter.Sweep()

@@ -468,6 +468,7 @@ func (n *Node) askToRegister(ctx context.Context, r *fepb.RegisterRequest) (repl
 		if err == nil || ctx.Err() != nil || !late && !doriserr.Is(err, doriserr.Blocked) {
 			return reply, err
 		}
+		n.recallFrontends() // only now, since another cluster may have got those addresses
 		if logged != err.Error() {
 			logged = err.Error()
 			n.log.Warn("this backend cannot register yet", "err", err)

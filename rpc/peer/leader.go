@@ -82,6 +82,9 @@ func NotLeaderError(leader string) error {
 	return &doriserr.Error{Kind: doriserr.NotLeader, Msg: leader}
 }
 
+// Seeds are the configured addresses. The caller must not change them.
+func (l *Leader) Seeds() []string { return l.seeds }
+
 // Learn adds the addresses of FEs.
 func (l *Leader) Learn(addrs ...string) {
 	l.mu.Lock()

@@ -37,6 +37,8 @@ type settings struct {
 	snapshotEvery uint64
 	// feKeys and beKeys are key=value.
 	feKeys, beKeys []string
+	// unnamedFrontends is how many of the last frontends the backends' configuration leaves out.
+	unnamedFrontends int
 	// oldLevel, unless it is 0, is the cluster's feature level until finishUpgrade.
 	oldLevel uint32
 	// zones has a letter for each backend in the order of their joining, and repeats for later ones. If it

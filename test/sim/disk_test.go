@@ -189,7 +189,10 @@ func (d *disk) Lock(name string) (c io.Closer, err error) {
 	return c, err
 }
 
-func (d *disk) GetDiskUsage(string) (vfs.DiskUsage, error) {
+func (d *disk) GetDiskUsage(dir string) (vfs.DiskUsage, error) {
+	if n := d.incarnation.node; n.capacity.total.Load() > 0 && dir == n.root() {
+		return d.usage(), nil
+	}
 	used := max(d.incarnation.node.usedPercent.Load(), 1) << 30
 	return vfs.DiskUsage{AvailBytes: 100<<30 - used, TotalBytes: 100 << 30, UsedBytes: used}, nil
 }

@@ -65,6 +65,8 @@ type node struct {
 	saturated atomic.Bool
 	// usedPercent is how full a backend's disk says that it is.
 	usedPercent atomic.Uint64
+	// capacity takes the place of that once it is set.
+	capacity capacity
 	// ioErrors says which calls of a backend's storage root fail.
 	ioErrors ioErrors
 }
@@ -304,7 +306,7 @@ func (l *incarnation) startBackend(pool *peer.Pool, log *slog.Logger) (process, 
 	}
 	cfg, err := be.Configure(keys, be.Place{
 		Host: n.ip.String(), HeartbeatPort: heartbeatPort, RPC: l.listen(beRPCPort), RPCPort: beRPCPort, HTTP: l.listen(beHTTPPort),
-		Leader: peer.NewLeader(pool, strings.Split(c.seeds(), ",")), Pool: pool, Version: "sim", Logger: log,
+		Leader: peer.NewLeader(pool, strings.Split(c.seeds(), ",")[:len(c.fe)-c.unnamedFrontends]), Pool: pool, Version: "sim", Logger: log,
 	})
 	if err != nil {
 		return nil, err
