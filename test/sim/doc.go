@@ -50,9 +50,15 @@
 // TestLastingFaults has a named case for each fault in each place. TestASlowBackendSlowsNoTable bounds the median INSERT.
 // Beside the faults of a backend, each background job in jobs_test.go must end within two minutes.
 //
+// # The status and its advice
+//
+// A third run (-run TestRandomFaults//advice, advice_test.go) has disks of different sizes, and troubles that may stop reads and
+// writes. A probe may fail only within 15 s of a change of the faults, or of a status that admits it (status_test.go). The trouble
+// then passes, or an operator does what the status says. Either way the cluster must be healthy within 150 s.
+//
 // # Size and long outages
 //
-// Every fifth seed has a third run (-run TestRandomFaults//outage, size_test.go), with up to 30 backends and 1,000 tables. A backend,
+// Every fifth seed has a fourth run (-run TestRandomFaults//outage, size_test.go), with up to 30 backends and 1,000 tables. A backend,
 // a frontend or both stay down for up to three hours, in which every write must succeed. The run asserts counts, not times: the
 // messages of a commit, the bytes of the metadata, and the partitions and tablets that a frontend visits in one hold of its
 // state's lock. In the end all replicas must have all rows. Pings grow with the square of the backends, so only small clusters wait for hours.

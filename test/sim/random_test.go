@@ -44,8 +44,8 @@ func forSeeds(t *testing.T, runs int, test func(t *testing.T, seed uint64)) {
 // outageEvery is how many seeds share the cost of one long outage.
 const outageEvery = 5
 
-// TestRandomFaults gives each seed two clusters: one for faults that pass, and one for faults that last.
-// Some seeds get a third, which may be large, for an outage of up to hours.
+// TestRandomFaults gives each seed three clusters: for faults that pass, for faults that last, and for the status and its advice.
+// Some seeds get a fourth, which may be large, for an outage of up to hours.
 func TestRandomFaults(t *testing.T) {
 	var sum tally
 	var cpu time.Duration
@@ -62,6 +62,10 @@ func TestRandomFaults(t *testing.T) {
 			s.brief = true
 			s.oldLevel = 0 // no upgrade is under way
 			simulateLasting(t, s, (*cluster).outlastRandomFaults)
+		})
+		t.Run("advice", func(t *testing.T) {
+			effort.Needs(t, effort.Full)
+			meetRandomTroubles(t, seed)
 		})
 		if seed%outageEvery == 0 {
 			t.Run("outage", func(t *testing.T) {

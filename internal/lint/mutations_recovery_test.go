@@ -1,0 +1,16 @@
+package lint
+
+// These mutations leave a cluster in trouble, which the simulation finds by following the status.
+func init() {
+	for _, m := range []struct{ rule, file, old, new, trouble string }{
+		{"replicas leave a backend that refuses writes", "fe/tabletsched/plan.go", `p.in.Beats[r.BackendID].Shortage > 0`, `false`, "another_program_fills_a_disk"},
+		{"replicas leave a disk above the watermark", "fe/tabletsched/balance.go", `b.relieveAll()`, ``, "loads_fill_a_disk"},
+		{"moves under way count towards the watermark", "fe/tabletsched/capacity.go", `beat.AvailBytes -= p.incoming[b.ID] + bytes`, ``, "a_small_disk_joins"},
+		{"a replay does not sleep through a repair", "groupcommit/replay.go", `p.tried, p.due = time.Now(), time.Now().Add(pause)`,
+			`p.due = time.Now().Add(m.opts.ReplayRetryInterval << p.attempts)
+	p.tried = p.due`, "a_hasty_rolling_restart"},
+		{"the status counts no replica that cannot be reached", "fe/show/proc.go", `broken := s.brokenBackends()`, `var broken map[int64]backends.Fault`, "backends_cannot_be_dialled"},
+	} {
+		mutations = append(mutations, mutation{"recovery: " + m.rule, m.file, m.old, m.new, "test/sim", "TestTheStatusLeadsOutOfTrouble/" + m.trouble})
+	}
+}
