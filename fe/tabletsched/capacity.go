@@ -52,7 +52,7 @@ func (p *planner) takes(b *meta.Backend, tablet *meta.Tablet) bool {
 
 // hasRoom reports whether a backend is fit for new replicas, and stays below the watermark with some more bytes.
 func (p *planner) hasRoom(b *meta.Backend, bytes int64) bool {
-	if b == nil || !b.InService() || p.in.Suspects.Broken(b.ID) {
+	if b == nil || !b.InService() || p.in.Unheard[b.ID] || p.in.Suspects.Broken(b.ID) {
 		return false
 	}
 	beat := p.in.Beats[b.ID]

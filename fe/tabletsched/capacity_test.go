@@ -1,8 +1,11 @@
 package tabletsched
 
 import (
+	"log/slog"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"dorisgo/fe/reports"
 	"dorisgo/meta"
@@ -90,4 +93,26 @@ func TestADiskAboveTheWatermarkGetsItsHeadroom(t *testing.T) {
 			t.Errorf("with %d bytes of trash, the small backend keeps %d replicas, want %d", trash, n, want)
 		}
 	}
+}
+
+// A disk of unknown size would count as endless.
+func TestANewBackendGetsNothingBeforeItsFirstHeartbeat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		c.table("t", slices.Repeat([][]int64{c.backends()}, 8)...)
+		fresh, first := c.join(""), time.Now().Add(5*time.Second)
+		s := New(Config{Node: c, Cloned: c.cloned, Orders: c, Logger: slog.New(slog.DiscardHandler), Beats: func() map[int64]reports.Beat {
+			if time.Now().Before(first) {
+				return map[int64]reports.Beat{fresh: {At: time.Now()}}
+			}
+			return map[int64]reports.Beat{fresh: {At: time.Now(), Wall: time.Now()}}
+		}})
+		defer lead(s, 1)()
+		for _, wantMoves := range []bool{false, true} {
+			time.Sleep(4 * time.Second)
+			if added := s.Stats().Added; (added > 0) != wantMoves {
+				t.Errorf("%s after the first heartbeat, %d replicas are added", time.Since(first), added)
+			}
+		}
+	})
 }

@@ -47,6 +47,8 @@ func DefaultLimits() Limits {
 type Input struct {
 	Limits Limits
 	Beats  map[int64]reports.Beat
+	// Unheard are the backends whose disks no heartbeat has shown yet.
+	Unheard map[int64]bool
 	// Report is the newest report of a replica. If it is nil, all tablets count as empty.
 	Report func(backendID, tabletID, replicaID int64) (*fepb.ReplicaState, bool)
 	// Suspects are the last choice as sources, and broken ones get no clones.

@@ -103,7 +103,7 @@ func basisOf(st *meta.State, in *Input) *basis {
 		if be.Decommissioned {
 			return nil
 		}
-		x := backendBasis{id: be.ID, alive: st.IsAlive(be.ID), broken: in.Suspects.Broken(be.ID), full: in.Beats[be.ID].Full(in.Limits.HighWatermark)}
+		x := backendBasis{id: be.ID, alive: st.IsAlive(be.ID), broken: in.Suspects.Broken(be.ID), full: in.Unheard[be.ID] || in.Beats[be.ID].Full(in.Limits.HighWatermark)}
 		if !x.alive {
 			down := in.NowMs - since(in.DownSeen, be.ID, in.NowMs)
 			x.gone, x.goneWithZone = down >= in.Limits.RepairDelayMs, down >= in.Limits.ZoneDelayMs
@@ -271,7 +271,11 @@ func (s *Scheduler) schedule(ctx context.Context, term uint64, wg *sync.WaitGrou
 	in.Writers, in.Asked, in.Served = recent(s.writers, writersLast), recent(s.asked, askedLasts), s.served
 	fails := maps.Clone(s.fails)
 	s.mu.Unlock()
+	in.Unheard = map[int64]bool{}
 	s.cfg.Node.View(func(st *meta.State) {
+		for _, be := range st.Backends() {
+			in.Unheard[be.ID] = in.Beats != nil && in.Beats[be.ID].Wall.IsZero() // a registration leaves an empty Beat
+		}
 		for id, f := range fails {
 			if be := st.Backend(f.backend); be != nil && be.BootEpoch == f.boot {
 				in.Tries[id], in.Rest[id] = f.times, now.Before(f.until)
