@@ -87,7 +87,7 @@ func (t *table) copyLines() []*table {
 	return slices.Clone(t.watched)
 }
 
-// errBehind puts a copy off until firstCopy is dealt with.
+// errBehind puts a group off until firstCopy, or an earlier group of its line, is dealt with.
 var errBehind = errors.New("an earlier group of the table is committed first")
 
 // firstCopy is, for a copy of an ordered table, the one of the same origin that has to commit next.

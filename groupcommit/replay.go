@@ -202,10 +202,22 @@ func (t *table) nextParked() (*parked, time.Duration) {
 		if (!behind || p.state == asking) && p.due.Before(next.due) {
 			next = p
 		}
-		behind = behind || p.header.Ordered && p.state != recycled && p.state != asking
+		behind = behind || p.holdsUpLater()
 	}
 	next.retried = false
 	return next, time.Until(next.due)
+}
+
+// holdsUpLater reports whether the later groups of p's line must wait for it.
+func (p *parked) holdsUpLater() bool {
+	return p.header.Ordered && p.state != recycled && p.state != asking
+}
+
+// isBehind reports whether p has got its turn only to ask. Its commit would keep the line busy while it waits for the earlier group.
+func (p *parked) isBehind() bool {
+	p.t.mu.Lock()
+	defer p.t.mu.Unlock()
+	return slices.ContainsFunc(p.t.parked, func(o *parked) bool { return o.holdsUpLater() && o.txnID.Load() < p.txnID.Load() })
 }
 
 // attempted takes p out of the line if its replay has ended, or says when it is
@@ -275,7 +287,7 @@ func (p *parked) attempt(written func()) (err error) {
 		}
 		return p.drop()
 	}
-	if first := p.firstCopy(); first != nil && first.txnID.Load() < p.txnID.Load() {
+	if first := p.firstCopy(); first != nil && first.txnID.Load() < p.txnID.Load() || p.isBehind() {
 		return errBehind
 	}
 	if err := m.replayMem.acquire(m.ctx, p.size, m.running.Done()); err != nil {
