@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/doriserr"
+	"dorisgo/meta"
 )
 
 func TestAReplayFollowsSoonAfterItsCauseHasGone(t *testing.T) {
@@ -47,6 +48,37 @@ func TestAReplayFollowsSoonAfterItsCauseHasGone(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Both groups wait for their other holder, which gives them up at once. The second commit could only wait for the first.
+func TestAReplayThatHasAskedWaitsForItsTurn(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		f, tb := newFSM(t), testTable(1)
+		tb.Keys = meta.UniqueKeys
+		given, mended := time.Now().Add(time.Minute), time.Now().Add(2*time.Minute)
+		n := start(t, vfs.NewMem(), f, func(n *node, _ *Options) {
+			n.sink.before = func(_ context.Context, op string, tx Txn) error {
+				switch {
+				case op == "TakeOver" && time.Now().Before(given):
+					return doriserr.New(doriserr.Blocked, "the other holder has it")
+				case op != "Commit" || time.Now().After(mended):
+					return nil
+				case tx.Replay && tx.ID != 1:
+					t.Errorf("the commit of group %d is asked for before that of the first", tx.ID)
+				}
+				return doriserr.New(doriserr.FewReplicas, "refused")
+			}
+		})
+		defer n.end()
+		for i := range int64(2) {
+			n.mustAdd(newLoad(tb, true, i, 1))
+			n.Seal(1)
+		}
+		time.Sleep(time.Until(mended) + fewReplicasPause + 2*askEvery)
+		if got := f.committed(1); !slices.Equal(got, ints(0, 2)) {
+			t.Errorf("the rows %v are committed", got)
+		}
+	})
 }
 
 // Such a file is reported as after a restart, and holds up no later group.

@@ -13,4 +13,5 @@ func init() {
 	} {
 		mutations = append(mutations, mutation{"recovery: " + m.rule, m.file, m.old, m.new, "test/sim", "TestTheStatusLeadsOutOfTrouble/" + m.trouble})
 	}
+	mutations = append(mutations, mutation{"recovery: a replay keeps its turn", "groupcommit/replay.go", ` || p.isBehind()`, ``, "groupcommit", "TestAReplayThatHasAskedWaitsForItsTurn"})
 }

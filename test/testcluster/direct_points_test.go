@@ -205,7 +205,7 @@ func pointLastingErrors(s *session, w sender) {
 	w.want(path, "good v=1\nseq v=1", 400, "1 of 2 points rejected, the first in line 2: Table seq has sequence column")
 	s.want("SELECT line FROM lasting.seq$rejected", "seq v=1")
 	s.exec("CREATE TABLE lasting.ids (time DATETIME, id BIGINT NOT NULL AUTO_INCREMENT(9223372036854775806)) DUPLICATE KEY(time)" + rest + ")")
-	w.want(path, strings.Repeat("ids v=1\n", 3), 503, "no ids left")
+	w.alone().want(path, strings.Repeat("ids v=1\n", 3), 503, "no ids left")
 	w.want(path, strings.Repeat("ids v=1\n", 3)+"good v=2", 400, "no ids left")
 	s.want("SELECT count(*) FROM lasting.ids$rejected", "3")
 
@@ -219,7 +219,7 @@ func pointLastingErrors(s *session, w sender) {
 			hosts += line(i)
 		}
 		w.want(path, hosts+line(""), 400, "max_auto_partition_num", "group_commit", how[0])
-		w.want(path, strings.ReplaceAll(hosts, "h=", "h=new"), 503, "max_auto_partition_num", "group_commit", how[0])
+		w.alone().want(path, strings.ReplaceAll(hosts, "h=", "h=new"), 503, "max_auto_partition_num", "group_commit", how[0])
 		s.want("SELECT count(*) FROM lasting."+table+" WHERE h = 'old'", "2")
 		s.want("SELECT count(*) + (SELECT count(*) FROM lasting."+table+") FROM lasting."+table+"$rejected", "44")
 	}

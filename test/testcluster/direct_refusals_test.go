@@ -194,8 +194,10 @@ func TestBlockedRowsBesideOthers(t *testing.T) {
 	if got := refusalCount(c.FEs[0].Node.Metrics(true), "bulk", "cannot_create"); got != "3" {
 		t.Errorf("the counter is at %q", got)
 	}
-	w.want("/elasticsearch/closed/_bulk", doc("app", ""), 200, `"_index":"app","status":400`)
-	s.script("CREATE TABLE orders (id INT) UNIQUE KEY(id)\nCREATE USER v\nGRANT LOAD_PRIV ON d.* TO v")
+	s.script("REVOKE LOAD_PRIV ON d.* FROM u\nGRANT LOAD_PRIV ON d.app TO u")
+	w.want(bulk, doc("a", ""), 200, `"_index":"a","status":400`)
+	w.alone().want(bulk, doc("a", ""), 403, "LOAD command denied")
+	s.script("CREATE TABLE orders (id INT) UNIQUE KEY(id) DISTRIBUTED BY HASH(id)\nCREATE USER v\nGRANT LOAD_PRIV ON d.* TO v")
 	w.user = "v"
 	w.want(bulk, doc("orders", `"id":1`)+doc("orders", `"id":2,"more":1`), 200, `"status":201}},{"index":{"_index":"orders","status":429`)
 }

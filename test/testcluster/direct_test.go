@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/iotest"
 	"time"
@@ -39,8 +40,22 @@ func toBackend(t *testing.T, c *Cluster, i int) sender {
 	return sender{t, locally(c.BEs[i].Node.Handler(behttp.Options{})), "root"}
 }
 
+// senderPorts gives each request a connection of its own, so that tests with different databases share no queue.
+var senderPorts atomic.Uint32
+
+// alone sends from a host that stores no rows in other tables, so blocked rows are to be retried.
+func (s sender) alone() sender {
+	node := s.node
+	s.node = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.RemoteAddr = "192.0.2.2:1"
+		node.ServeHTTP(w, r)
+	})
+	return s
+}
+
 func (s sender) post(ctx context.Context, path string, body io.Reader, headers ...string) *httptest.ResponseRecorder {
 	r := httptest.NewRequestWithContext(ctx, http.MethodPost, path, body)
+	r.RemoteAddr = fmt.Sprint("192.0.2.1:", senderPorts.Add(1))
 	r.SetBasicAuth(s.user, "")
 	r.Header.Set("group_commit", "sync_mode")
 	for i := 0; i < len(headers); i += 2 {
@@ -175,7 +190,7 @@ func influxOwnTables(s *session, w sender) {
 	w.want("/write?db=own", "sums v=1i 0\nsums v=2i 0\nsums w=1 0", 400, "line 3: cannot add column w: a new column of table sums needs an aggregation")
 	s.want("SELECT v FROM own.sums", "3")
 	s.exec("CREATE VIEW own.seen AS SELECT 1 AS v")
-	w.want("/write?db=own", "seen v=1", 503, "seen is a view")
+	w.alone().want("/write?db=own", "seen v=1", 503, "seen is a view")
 }
 
 func influxBodies(s *session, w sender) {
