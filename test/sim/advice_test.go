@@ -32,6 +32,7 @@ var troubles = []trouble{
 	{"another program fills a disk", func(o *operator) {
 		n := o.smallestDisk()
 		o.change(func() { o.c.fillDisk(n) })
+		_ = o.c.client().send(bulkLoad(o.rng, bulkSize/4)) // its large tablets miss a version too
 	}},
 	{"loads fill a disk", func(o *operator) {
 		cl, n := o.c.client(), o.smallestDisk()
@@ -93,7 +94,7 @@ func (o *operator) restartHastily() {
 	o.change(c.be[order[0]].start)
 	c.until(time.Minute, "all nodes are up", c.up)
 	o.change(c.be[order[1]].stop)
-	time.Sleep(90 * time.Second)
+	time.Sleep(3 * time.Minute)
 	o.change(func() { holdClones(false) })
 	time.Sleep(3 * grace) // the start of the backend would wake the replays
 }
