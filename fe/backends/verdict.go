@@ -56,7 +56,7 @@ func judge(all []sighting, self string) *verdict {
 	v := &verdict{suspects: router.Suspects{}}
 	settled := slices.DeleteFunc(slices.Clone(all), func(s sighting) bool { return !s.settled() })
 	v.judgeDisks(settled)
-	v.judgePeers(settled, slices.DeleteFunc(slices.Clone(all), func(s sighting) bool { return !s.Silent }), weights(all))
+	v.judgePeers(settled, slices.DeleteFunc(slices.Clone(all), func(s sighting) bool { return !s.Silent || !s.Alive }), weights(all))
 	v.measureReach(all, self)
 	v.judgeOwnLinks(all, self)
 	// A broken backend gives up its groups and its clients, which only helps while enough others can take them.
@@ -168,7 +168,7 @@ func weights(all []sighting) func(ids ...int64) int {
 	}
 }
 
-// judgePeers blames each bad link on the end that has more faults, or else on both. silent are the backends that do not answer this frontend.
+// judgePeers blames each bad link on the end that has more faults, or else on both. silent are the live backends that do not answer this frontend.
 func (v *verdict) judgePeers(all, silent []sighting, weight func(...int64) int) {
 	usual := median(all, func(s sighting) time.Duration { return micros(s.Answer.GetBestPeerUs()) })
 	links, faults := map[int64]badLinks{}, map[int64]int{}

@@ -77,8 +77,9 @@ func TestVerdict(t *testing.T) {
 		{3, "1xd 2xd", "1:SILENT 2:SILENT", "[3] [3]", "backend be:1 has a disk that hangs"},
 		{2, "1x2", "1:SILENT 2:SILENT", "", "backend be:1 cannot reach"},
 		{3, "fx1", "1:BROKEN", "[2 3] [2 3]", "backend be:1 runs, but cannot be reached by frontend fe"},
-		{3, "fx1 2x1 3x1", "1:BROKEN", "", ""},                                                                    // a crash, which heartbeats show
-		{3, "fx2 1x3", "1:DOUBTFUL 2:BROKEN 3:DOUBTFUL", "[1 3] [1 3]", "backend be:1 cannot reach backend be:3"}, // each can write with 2
+		{3, "fx1 2x1 3x1", "1:BROKEN", "", ""},                                                                       // a crash, which heartbeats show
+		{3, "fx2 1x3", "1:SILENT 2:BROKEN 3:SILENT", "[] []", "backend be:1 cannot reach backend be:3"},              // 2 counts as dead
+		{3, "fx2 2b 1x3", "1:DOUBTFUL 2:BROKEN 3:DOUBTFUL", "[1 3] [1 3]", "backend be:1 cannot reach backend be:3"}, // each can write with 2
 		{3, "fx2 1x2 3x2 1x3", "1:SILENT 2:BROKEN 3:SILENT", "[] []", "backend be:1 cannot reach backend be:3"},
 		{1, "fx1 1b", "1:SILENT", "", "backend be:1 runs, but cannot be reached by frontend fe"},
 		{1, "fx1", "1:BROKEN", "", ""},
