@@ -1,8 +1,11 @@
 package tabletsched
 
 import (
+	"log/slog"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"dorisgo/fe/reports"
 	"dorisgo/meta"
@@ -69,4 +72,47 @@ func TestASmallDiskStopsAtTheWatermark(t *testing.T) {
 			t.Errorf("%s: the small backend has %d replicas, and the large one %d", name, n[small], n[large])
 		}
 	}
+}
+
+// The small disk has no more bytes than the others, and its heartbeats show a dropped replica 10 s late.
+func TestADiskAboveTheWatermarkGetsItsHeadroom(t *testing.T) {
+	const size, replicas = 10 << 20, 18
+	for trash, want := range map[int64]int{0: 15, 2 * size: replicas} {
+		s := newSized(newCluster(t, 4))
+		s.daily("t", "", 1, 0, 24, size)
+		small := s.backends()[0]
+		for second := range 120 {
+			if second%10 == 0 {
+				used := int64(s.count()[small]) * size
+				s.in.Beats = map[int64]reports.Beat{small: {AvailBytes: 19*size + size/2 - used, TotalBytes: 19*size + size/2, TrashBytes: &trash}}
+			}
+			s.in.NowMs += 1000
+			s.step(s.in)
+		}
+		if n := s.count()[small]; n != want {
+			t.Errorf("with %d bytes of trash, the small backend keeps %d replicas, want %d", trash, n, want)
+		}
+	}
+}
+
+// A disk of unknown size would count as endless.
+func TestANewBackendGetsNothingBeforeItsFirstHeartbeat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		c.table("t", slices.Repeat([][]int64{c.backends()}, 8)...)
+		fresh, first := c.join(""), time.Now().Add(5*time.Second)
+		s := New(Config{Node: c, Cloned: c.cloned, Orders: c, Logger: slog.New(slog.DiscardHandler), Beats: func() map[int64]reports.Beat {
+			if time.Now().Before(first) {
+				return map[int64]reports.Beat{fresh: {At: time.Now()}}
+			}
+			return map[int64]reports.Beat{fresh: {At: time.Now(), Wall: time.Now()}}
+		}})
+		defer lead(s, 1)()
+		for _, wantMoves := range []bool{false, true} {
+			time.Sleep(4 * time.Second)
+			if added := s.Stats().Added; (added > 0) != wantMoves {
+				t.Errorf("%s after the first heartbeat, %d replicas are added", time.Since(first), added)
+			}
+		}
+	})
 }

@@ -44,11 +44,13 @@ func TestLoadData(t *testing.T) {
 	want("SHOW WARNINGS", "_load_error_log")
 
 	many := strings.Repeat("4\tmany\t1\n", 100_000)
-	s.refused(load("", "bad\n"+many), 1105, "Column count mismatch", "first_error_msg")
-	s.refused(load("", many+"bad\n"), 1105, "Column count mismatch")
-	s.refused(load("PROPERTIES ('max_filter_ratio' = '2')", many), 1105, "max_filter_ratio")
-	kill := "KILL QUERY " + s.value("SELECT connection_id()")
-	s.refused(load("", many, pause(func() { other.run(kill) }), strings.NewReader(many)), 1317)
+	spare := func() *session { return connect(t, a.address("")) } // the driver hangs up after an upload that has failed
+	spare().refused(load("", "bad\n"+many), 1105, "Column count mismatch", "first_error_msg")
+	spare().refused(load("", many+"bad\n"), 1105, "Column count mismatch")
+	spare().refused(load("PROPERTIES ('max_filter_ratio' = '2')", many), 1105, "max_filter_ratio")
+	killed := spare()
+	kill := "KILL QUERY " + killed.value("SELECT connection_id()")
+	killed.refused(load("", many, pause(func() { other.run(kill) }), strings.NewReader(many)), 1317)
 	s.run("BEGIN")
 	s.refused(load("", many), 1235, "cannot be part of a transaction")
 	s.run("ROLLBACK")

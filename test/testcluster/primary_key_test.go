@@ -71,12 +71,15 @@ func TestLoadsObeyThePrimaryKey(t *testing.T) {
 		mysql.RegisterReaderHandler(name, func() io.Reader { return strings.NewReader(text) })
 		defer mysql.DeregisterReaderHandler(name)
 	}
-	s.script(`CREATE TABLE t ` + ranges + `
-		LOAD DATA LOCAL INFILE 'Reader::pk_twice' INTO TABLE t !! Error 1062
-		INSERT INTO t VALUES (1, 'Ann')
-		LOAD DATA LOCAL INFILE 'Reader::pk_new' INTO TABLE t
-		LOAD DATA LOCAL INFILE 'Reader::pk_new' INTO TABLE t !! Error 1062
-		LOAD DATA LOCAL INFILE 'Reader::pk_twice' REPLACE INTO TABLE t
+	s.exec("CREATE TABLE t " + ranges)
+	refused := func(file string) { // on a connection of its own, since the driver then hangs up
+		connect(t, c, 0).refused("LOAD DATA LOCAL INFILE 'Reader::"+file+"' INTO TABLE d.t", "Error 1062")
+	}
+	refused("pk_twice")
+	s.exec("INSERT INTO t VALUES (1, 'Ann')")
+	s.exec("LOAD DATA LOCAL INFILE 'Reader::pk_new' INTO TABLE t")
+	refused("pk_new")
+	s.script(`LOAD DATA LOCAL INFILE 'Reader::pk_twice' REPLACE INTO TABLE t
 		INSERT OVERWRITE TABLE t VALUES (1, 'Bob'), (1, 'Cy') !! Error 1062
 		INSERT OVERWRITE TABLE t SELECT 1, name FROM t !! Error 1062
 		SELECT * FROM t ORDER BY id => 1,Ann 2,Cy 3,Ed

@@ -381,7 +381,7 @@ func (r *rewriting) partitions() {
 	r.all("INSERT INTO t VALUES (1, 1, '01'), (2, 2, '02'), (3, 3, '03')", "ALTER TABLE t DROP PARTITION a")
 	r.stopAt(jobEnd)
 	r.all("INSERT INTO t VALUES (9, 9, 'n/a')", "ALTER TABLE t DROP PARTITION p91", retypeBoth)
-	r.await("Msg", "in partition p91 of the recycle bin")
+	r.await("Msg", "of the recycle bin (PartitionId")
 	r.all("RECOVER PARTITION p91 FROM t", "ALTER TABLE t DROP PARTITION p91 FORCE")
 	r.refused("ALTER TABLE t MODIFY p VARCHAR(9) NOT NULL", "partition column")
 	r.runTo(meta.SwitchShadows, retypeBoth)

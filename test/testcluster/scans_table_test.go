@@ -90,6 +90,8 @@ type scanTable struct {
 	// next is the first unused id, and live says how many rows have each.
 	next int
 	live map[int]int
+	// Ids below closed never come again: with another tag, their lines would not replace their points.
+	closed int
 }
 
 func newScanTable(r *rand.Rand, model string, batch int) *scanTable {
@@ -157,7 +159,7 @@ func (t *scanTable) widening() string {
 // addition is the clause of an ALTER that adds a column. Influx lines just bring a new tag.
 func (t *scanTable) addition() string {
 	if t.model == seriesModel {
-		t.tags++
+		t.tags, t.closed = t.tags+1, t.next
 		return ""
 	}
 	c := t.addValue(fmt.Sprint("c", len(t.values)), scantest.Pick(t.rng, scalarTypes...))
@@ -168,14 +170,14 @@ func (t *scanTable) addition() string {
 func (t *scanTable) ids(rows int) []int {
 	ids, old := make([]int, rows), scantest.Pick(t.rng, 0, 0, 20, 90)
 	for i := range ids {
-		if t.next > 0 && t.rng.IntN(100) < old {
-			ids[i] = t.rng.IntN(t.next)
+		if t.next > t.closed && t.rng.IntN(100) < old {
+			ids[i] = t.closed + t.rng.IntN(t.next-t.closed)
 		} else {
 			ids[i] = t.next
 			t.next++
 		}
 		t.live[ids[i]]++
-		if t.model == "UNIQUE" || t.model == "AGGREGATE" {
+		if t.model != "DUPLICATE" {
 			t.live[ids[i]] = 1
 		}
 	}
