@@ -74,6 +74,7 @@ for autocommit in (False, True):
                 cur.executemany(sql.replace("'a'", repr(token)), attempt)
                 conn.commit()
             except driver.Error:
+                conn.rollback()
                 if attempt is batch:
                     raise
         cur.execute(f"SELECT count(DISTINCT id), sum(n) FROM {table}")
