@@ -4,10 +4,10 @@ go 1.27
 
 require (
 	github.com/anishathalye/porcupine v1.3.1
-	github.com/go-sql-driver/mysql v1.10.1
-	github.com/moby/moby/api v1.56.1
-	github.com/moby/moby/client v0.6.2
-	golang.org/x/sys v0.33.0
+	github.com/go-sql-driver/mysql v1.11.0
+	github.com/moby/moby/api v1.57.1
+	github.com/moby/moby/client v0.6.4
+	golang.org/x/sys v0.51.0
 )
 
 require (
