@@ -1,6 +1,6 @@
 # The static binary and root certificates, for any user and a read-only root.
 # "docker build ." compiles the source. "make image" builds the stage prebuilt from the files in bin/image.
-ARG GO_IMAGE=golang:1.27-bookworm
+ARG GO_IMAGE=golang:1.27-trixie
 
 FROM scratch AS base
 ARG VERSION=dev
