@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # From a Kafka producer to a SELECT, on a broker and a dorisgo of their own.
-# It needs Java 17 and Maven, and installs Kafka below bin/pinned.
+# It needs Java 25 and Maven, and installs Kafka below bin/pinned.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 bin=${DORISGO_BIN:-$PWD/bin/dorisgo}

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Spark runs a join that dorisgo refuses for its size, on the tables of a frontend and three backends.
-# It needs Java 17, Maven and Python, and installs Spark below bin/pinned. ROWS is the size of each table.
+# It needs Maven, Python and micromamba, and installs Spark and its Java below bin/pinned. ROWS is the size of each table.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 bin=${DORISGO_BIN:-$PWD/bin/dorisgo} rows=${ROWS:-3000000}

@@ -39,18 +39,18 @@ influx2_python() { python_sender influx2 point_arrives "$@"; }
 otel_python() { python_sender otel signals_arrive "$@"; }
 bulk_python() { python_sender bulk lines_arrive "$@"; }
 python_senders_kills() { kills "$2/bin/python" test/engines/send_batches.py; }
-senders='pip influxdb-client==1.50.0 influxdb==5.3.2 elasticsearch==9.5.1 opentelemetry-sdk==1.45.2 opentelemetry-exporter-otlp-proto-http==1.45.2'
+senders='pip influxdb-client==1.50.0 influxdb==5.3.2 elasticsearch==9.6.2 opentelemetry-sdk==1.46.2 opentelemetry-exporter-otlp-proto-http==1.46.2'
 row influxdb-python 5.3.2 influx1_python "$senders"
 row influxdb-client-python 1.50.0 influx2_python "$senders"
-row opentelemetry-python 1.45.2 otel_python "$senders"
-row elasticsearch-python 9.5.1 bulk_python "$senders"
+row opentelemetry-python 1.46.2 otel_python "$senders"
+row elasticsearch-python 9.6.2 bulk_python "$senders"
 row 'influxdb, opentelemetry and elasticsearch in python, kills' 'as above' python_senders_kills "$senders"
 
 go_sender() { go -C test/engines/senders run . "$@"; }
 influx_go() { sender "$1"; go_sender influx "$url" "$1"; point_arrives "$1"; }
 otel_go() { sender "$1"; go_sender otel; signals_arrive "$1"; }
 row influxdb-client-go 2.14.0 influx_go
-row opentelemetry-go 1.47.0 otel_go
+row opentelemetry-go 1.48.0 otel_go
 
 # Both outputs get a point and one whose type conflicts. Telegraf must drop that one, and not send the batch again.
 telegraf() {

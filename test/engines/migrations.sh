@@ -2,19 +2,18 @@
 # The rows of test/engines/run for Flyway, Liquibase and Django.
 
 flyway() { jvm FlywayMigrations "${@:2}" && standalone "${java[@]}" "$1" "$(mktemp -d -p "$scratch")"; }
-row flyway 13.13.0 flyway 'maven org.flywaydb:flyway-mysql:13.13.0' 'maven com.mysql:mysql-connector-j:9.1.0'
+row flyway 13.15.0 flyway 'maven org.flywaydb:flyway-mysql:13.15.0' 'maven com.mysql:mysql-connector-j:9.1.0'
 
-# Liquibase finds its changelog on the class path, and would report its use to its makers.
+# Liquibase would report its use to its makers.
 liquibase() {
-  cp test/engines/changelog.yaml "$scratch"
   jvm LiquibaseMigrations "${@:2}"
   LIQUIBASE_ANALYTICS_ENABLED=false standalone "${java[@]}" "$1"
 }
-row liquibase 4.33.0 liquibase 'maven org.liquibase:liquibase-core:4.33.0' 'maven com.mysql:mysql-connector-j:9.1.0'
+row liquibase 5.0.5 liquibase 'maven org.liquibase:liquibase-core:5.0.5' 'maven com.mysql:mysql-connector-j:9.1.0'
 
 # Django writes migrations into its project. The driver comes from conda-forge, since pip would have to compile it.
 django() {
   cp -r test/engines/django "$scratch/$1"
   PYTHONPATH=$(echo "$2"/lib/python*/site-packages) standalone "$3/bin/python" "$scratch/$1/check.py" "$1"
 }
-row django 5.2.20 django 'pip django==5.2.20' 'conda mysqlclient=2.2.8'
+row django 6.1.4 django 'pip django==6.1.4' 'conda mysqlclient=2.2.8'

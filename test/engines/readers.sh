@@ -24,7 +24,7 @@ python_reader() {
   timeout 20m "$2/bin/python" test/engines/histories.py "${1%%_*}" "$1"
 }
 
-# in_spark SCRIPT DATABASE PYTHON PYSPARK JARS…
+# in_spark SCRIPT DATABASE PYTHON PYSPARK JDK JARS…
 in_spark() {
   spark_install "$dir/spark" "${@:4}"
   configuration spark >"$SPARK_HOME/conf/spark-defaults.conf"
@@ -34,7 +34,7 @@ spark_histories() { mixed_cluster; in_spark histories.py "$@"; }
 spark_tpch() { reader_cluster; in_spark tpch.py "$@"; }
 spark_example() { examples/spark/run.sh; }
 
-# in_trino SCRIPT DATABASE PYTHON TRINO JDK
+# in_trino SCRIPT DATABASE PYTHON TRINO
 in_trino() {
   TRINO_PORT=$(free_ports 1)
   export TRINO_PORT
@@ -45,7 +45,7 @@ in_trino() {
     "discovery.uri=http://127.0.0.1:$TRINO_PORT" http-server.log.enabled=false >"$dir/trino/etc/config.properties"
   # Trino logs in when it starts.
   "$bin" sql -P "$MYSQL_PORT" -e "CREATE USER lake IDENTIFIED BY 'secret'" >/dev/null
-  env -C "$dir/trino" "$5/bin/java" -Xmx6g -Djdk.attach.allowAttachSelf=true -XX:+EnableDynamicAgentLoading -Dconfig=etc/config.properties \
+  env -C "$dir/trino" java -Xmx6g -Djdk.attach.allowAttachSelf=true -XX:+EnableDynamicAgentLoading -Dconfig=etc/config.properties \
     -cp "$4/lib/*" io.trino.server.TrinoServer >"$dir/trino.log" 2>&1 &
   pids+=($!)
   for _ in $(seq 600); do
@@ -60,20 +60,20 @@ trino_tpch() { reader_cluster; in_trino tpch.py "$@"; }
 
 flight_jdbc() { jdbc "$2/*" FlightJdbc "$(port flight)" "$1"; }
 
-for_readers='pyarrow==26.0.1 pymysql==1.2.4'
+for_readers='pyarrow==27.0.0 pymysql==1.2.4'
 pyiceberg="pip pyiceberg[pyarrow]==0.12.0 $for_readers"
 # DuckDB also makes TPC-H's rows and queries.
-duckdb="pip duckdb==1.5.5 $(echo duckdb-extension-{iceberg,avro,httpfs,tpch}==1.5.5) trino==0.340.0 psutil==7.2.2 $for_readers"
-trino=('maven-tar io.trino:trino-server:476' 'conda openjdk=25.0.2')
+duckdb="pip duckdb==1.5.5 $(echo duckdb-extension-{iceberg,avro,httpfs,tpch}==1.5.5) trino==0.341.0 psutil==7.2.2 $for_readers"
+trino='maven-tar io.trino:trino-server:476'
 
-row pyiceberg 0.9.1 python_reader 'pip pyiceberg[pyarrow]==0.9.1 pymysql==1.2.4'
+row pyiceberg 0.9.1 python_reader 'pip3.12 pyiceberg[pyarrow]==0.9.1 pymysql==1.2.4'
 row pyiceberg 0.12.0 python_reader "$pyiceberg"
-row polars 2.1.0 python_reader "pip polars[iceberg]==2.1.0 pyiceberg==0.12.0 $for_readers"
+row polars 2.2.0 python_reader "pip polars[iceberg]==2.2.0 pyiceberg==0.12.0 $for_readers"
 row duckdb 1.5.5 python_reader "$duckdb"
-row pandas 3.1.1 python_reader "pip pandas==3.1.1 adbc-driver-flightsql==1.13.0 $for_readers"
-row flight-jdbc 18.3.0 flight_jdbc 'maven org.apache.arrow:flight-sql-jdbc-driver:18.3.0'
+row pandas 3.1.2 python_reader "pip pandas==3.1.2 adbc-driver-flightsql==1.13.0 $for_readers"
+row flight-jdbc 19.0.0 flight_jdbc 'maven org.apache.arrow:flight-sql-jdbc-driver:19.0.0'
 row spark 4.1.4 spark_histories "$pyiceberg" "${spark_packages[@]}"
 row spark-tpch 4.1.4 spark_tpch "$duckdb" "${spark_packages[@]}"
 row spark-example 4.1.4 spark_example "${spark_packages[@]}"
-row trino 476 trino_histories "$duckdb" "${trino[@]}"
-row trino-tpch 476 trino_tpch "$duckdb" "${trino[@]}"
+row trino 476 trino_histories "$duckdb" "$trino"
+row trino-tpch 476 trino_tpch "$duckdb" "$trino"

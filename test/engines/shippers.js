@@ -30,8 +30,7 @@ function pino () {
 // The environment has the endpoint and the protocol.
 async function otel () {
   const { NodeSDK } = require('@opentelemetry/sdk-node')
-  const { diag, DiagLogLevel, metrics, trace } = require('@opentelemetry/api')
-  const { logs } = require('@opentelemetry/api-logs')
+  const { diag, DiagLogLevel, logs, metrics, trace } = require('@opentelemetry/api')
   diag.setLogger({ error: fail, warn: fail }, DiagLogLevel.WARN)
   const sdk = new NodeSDK({ spanLimits: { attributeValueLengthLimit: 5 } })
   sdk.start()

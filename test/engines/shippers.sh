@@ -25,4 +25,4 @@ otel_js() {
       FROM otel_traces, otel_logs" EFBFBD,1,payment.failed
   done
 }
-row opentelemetry-js 0.223.3 otel_js 'npm @opentelemetry/sdk-node@0.223.3'
+row opentelemetry-js 0.303.0 otel_js 'npm @opentelemetry/sdk-node@0.303.0'

@@ -16,9 +16,10 @@ kills() { e2e TestWriterOutlivesKills "$@"; }
 
 # jvm CLASS DIRECTORY… compiles a class with the jars of the directories, and sets java to its command line.
 jvm() {
-  local path
-  path=$scratch$(printf ':%s/*' "${@:2}")
-  javac -J-XX:TieredStopAtLevel=1 -Xlint:all,-path,-classfile -Werror -proc:none -encoding UTF-8 -cp "$path" -sourcepath test/engines -d "$scratch" "test/engines/$1.java"
+  local classes path
+  classes=$(mktemp -d -p "$scratch")
+  path=$classes:$PWD/test/engines$(printf ':%s/*' "${@:2}")
+  javac -J-XX:TieredStopAtLevel=1 -Xlint:all,-path,-classfile -Werror -proc:none -encoding UTF-8 -cp "$path" -sourcepath test/engines -d "$classes" "test/engines/$1.java"
   java=(java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx768m -Duser.timezone=UTC -Dfile.encoding=UTF-8 "-Djava.io.tmpdir=$scratch"
     -Dorg.slf4j.simpleLogger.defaultLogLevel=error --add-opens=java.base/{java.nio,java.lang,java.util,sun.nio.ch,sun.util.calendar}"=ALL-UNNAMED" -cp "$path" "$1")
 }
@@ -40,8 +41,8 @@ row 'connector-python, kills' 26.10.0 connector_python_kills 'pip mysql-connecto
 
 mysql2() { NODE_PATH=$2/node_modules standalone node test/engines/mysql2.js check "$1"; }
 mysql2_kills() { NODE_PATH=$2/node_modules kills node test/engines/mysql2.js write; }
-row mysql2 3.26.1 mysql2 'npm mysql2@3.26.1'
-row 'mysql2, kills' 3.26.1 mysql2_kills 'npm mysql2@3.26.1'
+row mysql2 3.27.0 mysql2 'npm mysql2@3.27.0'
+row 'mysql2, kills' 3.27.0 mysql2_kills 'npm mysql2@3.27.0'
 
 mysql_tools() {
   export CLIENT=$2/bin/mysql DUMP=$2/bin/mysqldump
@@ -62,9 +63,14 @@ packages=("maven $(echo org.apache.flink:flink-{clients,table-api-java-bridge,ta
 row 'doris-flink on flink 1.20.3' 25.0.0 flink "${packages[@]}"
 row 'doris-flink on flink 1.20.3, kills' 25.0.0 flink_kills "${packages[@]}"
 
-doris_spark() { jvm SparkConnector "${@:2}" && SPARK_LOCAL_IP=127.0.0.1 standalone "${java[@]}" check "$1"; }
-doris_spark_kills() { jvm SparkConnector "${@:2}" && SPARK_LOCAL_IP=127.0.0.1 kills "${java[@]}" write; }
-packages=('maven org.apache.spark:spark-sql_2.12:3.5.10' "$driver:26.10.0" 'maven org.apache.doris:spark-doris-connector-spark-3.5:25.1.0')
+# spark_jvm JDK DIRECTORY…: Spark 3.5 does not run on Java 25.
+spark_jvm() {
+  export PATH=$1/bin:$PATH SPARK_LOCAL_IP=127.0.0.1
+  jvm SparkConnector "${@:2}"
+}
+doris_spark() { spark_jvm "${@:2}" && standalone "${java[@]}" check "$1"; }
+doris_spark_kills() { spark_jvm "${@:2}" && kills "${java[@]}" write; }
+packages=('conda openjdk=17.0.18' 'maven org.apache.spark:spark-sql_2.12:3.5.10' "$driver:26.10.0" 'maven org.apache.doris:spark-doris-connector-spark-3.5:25.1.0')
 row 'doris-spark on spark 3.5.10' 25.1.0 doris_spark "${packages[@]}"
 row 'doris-spark on spark 3.5.10, kills' 25.1.0 doris_spark_kills "${packages[@]}"
 
@@ -101,9 +107,10 @@ dbt() {
   standalone "$2/bin/dbt" docs generate
 }
 dbt_kills() { dbt_project "$1" && kills "$2/bin/python" test/engines/write.py dbt; }
-packages=('pip dbt-doris==1.0.0 dbt-core==1.10.15 mysql-connector-python==26.10.0')
-row 'dbt-doris on dbt 1.10.15' 1.0.0 dbt "${packages[@]}"
-row 'dbt-doris on dbt 1.10.15, kills' 1.0.0 dbt_kills "${packages[@]}"
+# dbt 1.12 fetches its parser from GitHub while it installs.
+packages=('pip3.13 dbt-doris==1.0.0 dbt-core==1.11.17 mysql-connector-python==26.10.0')
+row 'dbt-doris on dbt 1.11.17' 1.0.0 dbt "${packages[@]}"
+row 'dbt-doris on dbt 1.11.17, kills' 1.0.0 dbt_kills "${packages[@]}"
 
 pydoris() { standalone "$2/bin/python" test/engines/pydoris_check.py "$1"; }
 pydoris_kills() { kills "$2/bin/python" test/engines/write.py pydoris; }
@@ -115,7 +122,7 @@ superset() {
   SUPERSET_HOME=$scratch/$1 SUPERSET_SECRET_KEY=a-key-of-the-tests-with-more-than-32-bytes SCARF_ANALYTICS=false DO_NOT_TRACK=1 \
     standalone "$2/bin/python" test/engines/superset_check.py "$1"
 }
-row superset 6.1.0 superset 'pip apache-superset==6.1.0 pydoris==1.2.0 flask-caching==2.3.1 cachetools==6.2.1'
+row superset 6.1.0 superset 'pip3.12 apache-superset==6.1.0 pydoris==1.2.0 flask-caching==2.3.1 cachetools==6.2.1'
 
 seaweedfs() { e2e TestObjectStore "$2/bin/weed"; }
 row 'seaweedfs, kills' 4.18 seaweedfs 'conda seaweedfs=4.18'

@@ -24,7 +24,7 @@ def ask(sql):
 
 ask(f"CREATE DATABASE {sys.argv[1]}")
 ask(f"USE {sys.argv[1]}")
-ask("SET GLOBAL version = '8.0.33'")
+ask("SET GLOBAL version = '8.4.0'")
 try:
     manage(1, "makemigrations", "shop")
     manage(1, "migrate")
