@@ -16,13 +16,15 @@ Writer = Callable[[Rows], bool]
 
 def connector_python() -> Writer:
     import mysql.connector
+    from _mysql_connector import MySQLInterfaceError
 
     def write(rows: Rows) -> bool:
         try:
             with mysql.connector.connect(host="127.0.0.1", port=PORT, user="root", database="db") as conn:
                 conn.cursor().executemany("INSERT INTO t VALUES (%s, %s)", rows)
                 conn.commit()
-        except mysql.connector.Error as e:
+        # In commit, the driver lets the error of its C extension through.
+        except (mysql.connector.Error, MySQLInterfaceError) as e:
             print(e, file=sys.stderr)
             return False
         return True
