@@ -72,13 +72,13 @@ func TestLoadsObeyThePrimaryKey(t *testing.T) {
 		defer mysql.DeregisterReaderHandler(name)
 	}
 	s.exec("CREATE TABLE t " + ranges)
-	refused := func(file string) { // on a connection of its own, since the driver then hangs up
+	fails := func(file string) { // on a connection of its own, since the driver then hangs up
 		connect(t, c, 0).refused("LOAD DATA LOCAL INFILE 'Reader::"+file+"' INTO TABLE d.t", "Error 1062")
 	}
-	refused("pk_twice")
+	fails("pk_twice")
 	s.exec("INSERT INTO t VALUES (1, 'Ann')")
 	s.exec("LOAD DATA LOCAL INFILE 'Reader::pk_new' INTO TABLE t")
-	refused("pk_new")
+	fails("pk_new")
 	s.script(`LOAD DATA LOCAL INFILE 'Reader::pk_twice' REPLACE INTO TABLE t
 		INSERT OVERWRITE TABLE t VALUES (1, 'Bob'), (1, 'Cy') !! Error 1062
 		INSERT OVERWRITE TABLE t SELECT 1, name FROM t !! Error 1062
