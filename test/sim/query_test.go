@@ -71,6 +71,8 @@ func (c *cluster) scan(ctx context.Context, r *bepb.QueryRequest, take func(*blo
 }
 
 func (c *cluster) scanTablet(ctx context.Context, table *bepb.QueryTable, t *bepb.ScanTablet, take func(*block.Block, int)) (err error) {
+	// The engine may be another backend's, whose stop does not wait for this scan. So no time passes while it is in use.
+	retry.Sleep(ctx, scanTime)
 	backend := c.running(t.BackendId)
 	if backend == nil {
 		return errors.New("its backend does not run")
@@ -80,7 +82,6 @@ func (c *cluster) scanTablet(ctx context.Context, table *bepb.QueryTable, t *bep
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
-	retry.Sleep(ctx, scanTime)
 	columns := schema.FromPB(table.Columns)
 	domains := schema.DomainFromPB(table.Domains, columns)
 	for rows, err := range s.Contents(ctx, columns, 0) {
