@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -25,6 +26,7 @@ func isWAL(name string) bool {
 type disk struct {
 	*vfs.MemFS
 	incarnation *incarnation
+	mounted     time.Time
 	// mu keeps all changes away from a copy that is being made.
 	mu sync.Mutex
 }
@@ -190,7 +192,8 @@ func (d *disk) Lock(name string) (c io.Closer, err error) {
 }
 
 func (d *disk) GetDiskUsage(dir string) (vfs.DiskUsage, error) {
-	if n := d.incarnation.node; n.capacity.total.Load() > 0 && dir == n.root() {
+	// A start needs a free megabyte, which is little of a real disk and all of these. It takes no time.
+	if n := d.incarnation.node; n.capacity.total.Load() > 0 && dir == n.root() && time.Now().After(d.mounted) {
 		return d.usage(), nil
 	}
 	used := max(d.incarnation.node.usedPercent.Load(), 1) << 30

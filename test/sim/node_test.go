@@ -142,7 +142,7 @@ func (n *node) start() {
 	n.incarnation = l
 	n.c.net.powerOn(n)
 	if n.metaDir == nil {
-		l.disk = &disk{MemFS: n.files, incarnation: l}
+		l.disk = &disk{MemFS: n.files, incarnation: l, mounted: time.Now()}
 	}
 	n.c.incarnations.Go(func() {
 		defer close(l.ended)
