@@ -3,6 +3,7 @@ package directwrite
 import (
 	"cmp"
 	"fmt"
+	"math/bits"
 	"slices"
 	"strconv"
 	"strings"
@@ -74,13 +75,26 @@ func (f *fieldFiller) fill(row *record.Row) (reason string) {
 		}
 	}
 	if len(f.fields) > len(f.columns) && f.mergesPoints() && !row.Untimed {
-		f.fields[len(f.columns)] = strconv.AppendInt(f.point[:0], row.PointID(), 10)
+		f.fields[len(f.columns)] = strconv.AppendInt(f.point[:0], f.pointID(row, values), 10)
 	}
 	f.size = size
 	if size > f.maxRowBytes { // the row would fail the whole load
 		return fmt.Sprintf("the row exceeds the limit of %d bytes (%s)", f.maxRowBytes, load.RowLimit)
 	}
 	return f.key.Complete(row, f.fields)
+}
+
+// pointID is a row's value of value.PointColumn. Adding the nanoseconds keeps the ids of a series close, so that they compress well.
+// Storage cannot tell a default from a value that was sent, so lines that give different columns with defaults stay different points.
+func (f *fieldFiller) pointID(row *record.Row, values []record.Value) int64 {
+	const spread = 0x9e3779b97f4a7c15
+	id := row.Series + uint64(row.Nanos)
+	for _, v := range values {
+		if c := &f.columns[f.Places[v.Column]]; c.AutoIncrement || c.Default != nil && c.Default.Kind != meta.DefaultNull {
+			id += bits.ReverseBytes64(uint64(c.UniqueID+1) * spread)
+		}
+	}
+	return int64(id)
 }
 
 // explainMisfit returns the reason to filter a row whose value v has no column of its type. It prefers to name a type

@@ -66,7 +66,10 @@ func (p *tablePart) readsTable() bool {
 }
 
 // mergesPoints reports whether the part's rows replace the stored ones of the same series and time.
-func (p *tablePart) mergesPoints() bool { return p.table.Layout.Points && p.stored.Props.MergePoints }
+// That needs their time in the table's key, which is its first column.
+func (p *tablePart) mergesPoints() bool {
+	return p.table.Layout.Points && p.stored.Props.MergePoints && p.Places[0] == 0
+}
 
 func (p *tablePart) mayLease() bool { return p.s.writer.Sink.FeatureLevel() >= write.LeaseLevel }
 

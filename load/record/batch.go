@@ -62,9 +62,6 @@ type Row struct {
 	first, end int32 // of its values
 }
 
-// PointID is the row's value of value.PointColumn. The sum keeps the ids of a series close together, so that they compress well.
-func (r *Row) PointID() int64 { return int64(r.Series + uint64(r.Nanos)) }
-
 // Batch is a decoded body. A decoder calls Begin, Put and End for each row.
 type Batch struct {
 	// Rows and Tables are in the order of the body.

@@ -57,7 +57,7 @@ type Layout struct {
 	Documents bool
 	// Identified says that by the protocol, equal rows with times of their own are the same point or span.
 	Identified bool
-	// Points says that a row with a time of its own replaces the values of an earlier one with its Row.PointID and time.
+	// Points says that a row with a time of its own replaces the values of an earlier one with its Row.Series and time.
 	Points bool
 	// Fixed says that the protocol decides the columns, so senders cannot fill those that a user has added.
 	Fixed bool

@@ -110,7 +110,7 @@ func layoutsOfPoints(s *session, a, b sender) {
 	}
 	a.want(path, lines, 204, "")
 	s.exec("CREATE TABLE laid.n LIKE laid.m")
-	s.exec("CREATE TABLE laid.o (time DATETIME(6) NOT NULL) DUPLICATE KEY(time) DISTRIBUTED BY RANDOM BUCKETS 5 PROPERTIES ('merge_points' = 'true')")
+	s.exec("CREATE TABLE laid.o (time DATETIME(6) WITH LOCAL TIME ZONE NOT NULL) DUPLICATE KEY(time) DISTRIBUTED BY RANDOM BUCKETS 5 PROPERTIES ('merge_points' = 'true')")
 	s.exec("ALTER TABLE laid.m DISTRIBUTED BY RANDOM BUCKETS 3")
 	s.eventually(time.Minute, "SELECT buckets_num FROM information_schema.table_options WHERE table_schema = 'laid' AND table_name = 'm'", "3")
 	for _, table := range []string{"m", "n", "o"} {
@@ -121,8 +121,19 @@ func layoutsOfPoints(s *session, a, b sender) {
 	}
 	s.want("SELECT count(v) FROM laid.m", "50")
 	s.refused("ALTER TABLE laid.o DISTRIBUTED BY HASH(x) BUCKETS 2", needs)
-	s.refused("ALTER TABLE laid.o MODIFY COLUMN time DATETIME NOT NULL", needs)
-	s.refused("CREATE TABLE laid.p (time DATETIME(6) NOT NULL) UNIQUE KEY(time) DISTRIBUTED BY HASH(time) PROPERTIES ('merge_points' = 'true')", needs)
+	s.refused("ALTER TABLE laid.o MODIFY COLUMN time DATETIME WITH LOCAL TIME ZONE NOT NULL", needs)
+	s.refused("CREATE TABLE laid.p (time DATETIME(6) NOT NULL) DUPLICATE KEY(time) PROPERTIES ('merge_points' = 'true')", needs)
+
+	s.exec("CREATE TABLE laid.q (came DATETIME(6) WITH LOCAL TIME ZONE NOT NULL DEFAULT CURRENT_TIMESTAMP(6)) DUPLICATE KEY(came) PROPERTIES ('merge_points' = 'true')")
+	a.want(path, strings.ReplaceAll(lines, "m v", "q v"), 204, "")
+	s.want("SELECT count(*) FROM laid.q", "50")
+
+	s.exec("TRUNCATE TABLE laid.n")
+	s.exec("ALTER TABLE laid.n ADD COLUMN errors BIGINT NOT NULL DEFAULT 0")
+	for _, w := range []sender{a, b} {
+		w.want(path, "n errors=7i 1\nn v=2i 1", 204, "")
+	}
+	s.want("SELECT sum(errors), sum(v) FROM laid.n", "7,2")
 }
 
 func resentAfterRemoval(s *session, a, b sender) {
