@@ -67,12 +67,11 @@ alerts() {
   local bin=$DORISGO_BIN https right plain partial backends series
   workplace "$1"
   read -r https right plain partial < <(free_ports 4 | xargs)
-  manual security.md 'openssl req' | (cd "$dir" && sh -e 2>/dev/null)
-  DORISGO_ENABLE_HTTPS=true DORISGO_HTTPS_PORT=$https DORISGO_SSL_CERTIFICATE_PATH=$dir/cert.pem DORISGO_SSL_PRIVATE_KEY_PATH=$dir/key.pem \
-    DORISGO_STORAGE_BALLAST_BYTES=-1 cluster_start "$dir" 2
+  DORISGO_ENABLE_HTTPS=true DORISGO_HTTPS_PORT=$https DORISGO_STORAGE_BALLAST_BYTES=-1 cluster_start "$dir" 2
   mapfile -t backends < <(sed -n 's/^webserver_port = /127.0.0.1:/p' "$dir"/be?/be.conf)
-  curl -fsS --cacert "$dir/ca.pem" -o "$dir/alerts.yml" "https://127.0.0.1:$https/monitoring/alerts.yml"
-  local nodes="s/\['db1:8050'[^]]*/['127.0.0.1:$https'/; s/\['db1:8030'[^]]*/['127.0.0.1:$CLUSTER_HTTP_PORT'/; s/\['db1:8040'[^]]*/['${backends[0]}', '${backends[1]}'/"
+  curl -fsS --insecure -o "$dir/ca.pem" "https://127.0.0.1:$CLUSTER_HTTP_PORT/api/ca.pem"
+  curl -fsS --cacert "$dir/ca.pem" -o "$dir/alerts.yml" "https://127.0.0.1:$CLUSTER_HTTP_PORT/monitoring/alerts.yml"
+  local nodes="s/\['db1:8030'[^]]*/['127.0.0.1:$CLUSTER_HTTP_PORT'/; s/\['db1:8040'[^]]*/['${backends[0]}', '${backends[1]}'/"
   prometheus_on "$right" < <(manual alerts.md 'scheme: https' | sed "$nodes")
   prometheus_on "$plain" < <(manual alerts.md "'db1:8030'" | sed "$nodes")
   prometheus_on "$partial" < <(manual alerts.md "'db1:8030'" | sed "$nodes; /group: be/d")
