@@ -31,8 +31,8 @@ func TestALoadRightAfterTruncate(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			tables, o := *n.Resolver, n.Writer.Options
-			o.Tables = &tables
+			tables, o := &write.Resolver{Catalog: n.Catalog, Sink: n.Sink, Self: n.Resolver.Self, Guard: n.Resolver.Guard}, n.Writer.Options
+			o.Tables = tables
 			l := write.NewWriter(o)
 			switch way {
 			case "late catalog":

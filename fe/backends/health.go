@@ -111,6 +111,10 @@ func (h *Health) follow(was, is sighting) sighting {
 	if is.Quiet < awayPolls {
 		is.present = was.present + 1
 	}
+	is.onset = max(was.onset-1, 0)
+	if before := was.slowestDisk(); before > 0 && probe.Slow(is.slowestDisk(), before) {
+		is.onset = onsetPolls
+	}
 	is.beats = is.Silent && h.Beats != nil && h.Beats(is.ID)
 	// Writes have to resume within 10 s of the loss of a zone, and a silent connection lasts for 15.
 	lostWithZone := was.Silent && was.Alive && !is.Alive && is.Site.Zone != ""
@@ -144,3 +148,6 @@ func (h *Health) publish(v *verdict) {
 		}
 	}
 }
+
+// onsetPolls is how far apart the backends may report a slowness that has hit all their disks at once.
+const onsetPolls = 4

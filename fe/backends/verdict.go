@@ -31,6 +31,8 @@ type sighting struct {
 	probe.Reading[*bepb.Vitals]
 	// present counts the polls since the backend started or was last away.
 	present int
+	// onset counts down the polls after its disk has become slow, in which the disks of the others may follow.
+	onset int
 	// stuck says that calls no longer wait for its disk.
 	stuck bool
 	// beats says that its heartbeats arrive here, which they do only at the leader.
@@ -111,7 +113,7 @@ func (v *verdict) judgeDisks(all []sighting) {
 			d := s.Answer.Disks[dir]
 			if took := micros(d.RoundTripUs); d.Silent {
 				v.blame(s, fepb.Suspicion_BROKEN, Fault{Disk: true}, "has a disk that hangs: a write to %s does not end", dir)
-			} else if probe.Slow(took, usual) {
+			} else if probe.Slow(took, usual) && s.onset == 0 {
 				v.blame(s, fepb.Suspicion_SLOW, Fault{Disk: true, Slow: true}, "has a slow disk: a write to %s takes %d ms", dir, took.Milliseconds())
 			}
 		}
