@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -53,6 +54,15 @@ func TestLoadCommandAfterTruncate(t *testing.T) {
 	}
 }
 
+// awaitRewrites waits for the schema changes of db, since ALTER TABLE returns before its job has converted the rows.
+func awaitRewrites(s *session) {
+	s.tb.Helper()
+	eventually(s.tb, time.Minute, "the schema changes finish", func() (bool, string) {
+		states := s.columnOf("SHOW ALTER TABLE COLUMN FROM db", "State")
+		return !slices.ContainsFunc(states, func(state string) bool { return state != "FINISHED" }), fmt.Sprint(states)
+	})
+}
+
 // TestLoadCommandMakesTheTable: a spreadsheet's file needs no header.
 func TestLoadCommandMakesTheTable(t *testing.T) {
 	t.Parallel()
@@ -85,7 +95,9 @@ func TestLoadCommandMakesTheTable(t *testing.T) {
 		if code, out, told := tool(t, text, later...); code == 0 || !strings.Contains(out, alter) {
 			t.Errorf("%q: exit code %d\n%s%s", text, code, out, told)
 		}
-		connect(t, a.address("db")).run("ALTER TABLE people " + alter)
+		s := connect(t, a.address("db"))
+		s.run("ALTER TABLE people " + alter)
+		awaitRewrites(s)
 		if code, out, told := tool(t, text, later...); code != 0 {
 			t.Errorf("%q after the ALTER: exit code %d\n%s%s", text, code, out, told)
 		}
@@ -135,6 +147,7 @@ func TestEachLineIsLoadedOnce(t *testing.T) {
 		}
 		if s.run("CLEAN LABEL FROM db"); tt.before != "" {
 			s.run(tt.before)
+			awaitRewrites(s)
 		}
 		var said string
 		if strings.HasPrefix(tt.how, "&") {
