@@ -72,20 +72,10 @@ telegraf_defaults() {
     arrives "$1" "SELECT count(*) FROM \`$table\`" "$points"
   done < <(awk '{ print $1, $NF }' "$scratch/$1.lines" | sort -u | cut -d, -f1 | sort | uniq -c)
 }
-# After a lost reply, Telegraf sends its points again with newer ones.
-telegraf_retries() {
-  workplace "$1"
-  sender "$1"
-  lose_replies
-  gather "$1" "$2" 30 || true # its last flush may lose its reply
-  has_lost 4
-  arrives "$1" 'SELECT count(*) > 20, count(*) - count(DISTINCT time) FROM mem' 1,0
-}
 telegraf_plugins=$(printf ,%s inputs.{file,cpu,disk,diskio,kernel,mem,processes,swap,system} {parsers,serializers}.influx outputs.{file,influxdb,influxdb_v2})
 telegraf_build="go github.com/influxdata/telegraf/cmd/telegraf@v1.37.2 -tags=custom$telegraf_plugins"
 row telegraf 1.37.2 telegraf "$telegraf_build"
 row 'telegraf, default plugins' 1.37.2 telegraf_defaults "$telegraf_build"
-row 'telegraf, lost replies' 1.37.2 telegraf_retries "$telegraf_build"
 
 beside_influxdb() { timeout 10m python3 test/engines/beside_influxdb.py "$2/usr/bin/influxd" "$(port fe_http)" "$(port mysql)" "$1"; }
 row 'random lines beside influxdb' 1.6.7 beside_influxdb 'deb influxdb=1.6.7*'

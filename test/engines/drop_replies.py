@@ -9,9 +9,20 @@ counter = itertools.count()
 
 
 class Relay(http.server.BaseHTTPRequestHandler):
+    def body(self) -> bytes:
+        """The request's body as it was sent, with the framing of its chunks, if any."""
+        if "Content-Length" in self.headers:
+            return self.rfile.read(int(self.headers["Content-Length"]))
+        body, size = b"", -1
+        while size:
+            line = self.rfile.readline()
+            size = int(line, 16)
+            body += line + self.rfile.read(size + len(b"\r\n"))
+        return body
+
     def do_POST(self) -> None:
         server = http.client.HTTPConnection("127.0.0.1", int(sys.argv[2]), timeout=60)
-        server.request("POST", self.path, self.rfile.read(int(self.headers["Content-Length"])), dict(self.headers))
+        server.request("POST", self.path, self.body(), dict(self.headers))
         reply = server.getresponse()
         body = reply.read()
         server.close()

@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2154 # run sets scratch, and sender, of direct.sh, sets url
-# The rows of test/engines/run for Prometheus, for VictoriaMetrics' tools and for the relay of Loki's clients. Their configurations are those of the manual.
+# The rows of test/engines/run for Prometheus, for VictoriaMetrics' tools, for the relay of Loki's clients and for lost replies.
+# Their configurations are those of the manual.
 
 # manual PAGE TEXT prints the indented block of a page that has the text.
 manual() { awk -v RS= -v text="$2" '/^    / && index($0, text) { gsub(/\n    /, "\n"); print substr($0, 5); found = 1; exit } END { exit !found }' "docs/$1"; }
@@ -171,3 +172,14 @@ loki_push() {
   arrives "$1" 'SELECT count(*) FROM otel_logs' 200
 }
 row 'winston-loki 6.1.7 through the collector, lost replies' 0.146.0 loki_push 'npm winston-loki@6.1.7 winston@3.19.0'
+
+# After a lost reply, Telegraf sends its points again with newer ones.
+telegraf_retries() {
+  workplace "$1"
+  sender "$1"
+  lose_replies
+  gather "$1" "$2" 30 || true # its last flush may lose its reply
+  has_lost 4
+  arrives "$1" 'SELECT count(*) > 20, count(*) - count(DISTINCT time) FROM mem' 1,0
+}
+row 'telegraf, lost replies' 1.37.2 telegraf_retries "$telegraf_build"
