@@ -120,6 +120,31 @@ func TestAProxyPassesLoads(t *testing.T) {
 	}
 }
 
+// A shipper sends its next load on the same connection, also after one that the backend refused unread.
+func TestAProxyKeepsTheConnection(t *testing.T) {
+	be := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("label") != "refused" {
+			_, _ = io.Copy(io.Discard, r.Body)
+		}
+	}))
+	defer be.Close()
+	to := Endpoint{"127.0.0.1", be.Listener.Addr().(*net.TCPAddr).Port}
+	w := dial(t, start(t, &fakeFrontend{to: Route{Endpoint: to}, limits: func(l *Limits) { l.RedirectPolicy = policyProxy }}, 1<<30))
+	for _, label := range []string{"read", "refused"} {
+		for _, n := range []int{5, 200_000, 0, 1 << 20, 5} {
+			sent := make(chan error, 1)
+			go func() {
+				_, err := fmt.Fprintf(w.c, "%s%slabel: %s\r\nContent-Length: %d\r\n\r\n%s", putT3, basic("root", ""), label, n, strings.Repeat("x", n))
+				sent <- err
+			}()
+			line, header, _ := w.answer()
+			if err := <-sent; err != nil || !strings.Contains(line, "200") || header["connection"] == "close" {
+				t.Fatalf("%d bytes that are %s: %s %v, %v", n, label, line, header, err)
+			}
+		}
+	}
+}
+
 // deadlines notes the read deadline that a handler has left.
 type deadlines struct {
 	http.ResponseWriter
