@@ -31,7 +31,7 @@ func pointColumns(cols []value.Column) []int { return []int{rowset.KeyColumns(co
 
 type point struct{ time, id int64 }
 
-// pointAt is the point of a row whose time and id are at some places. A row without an id is no point.
+// pointAt returns the point of a row, given the positions of its time and id. A row without an id is not a point.
 func pointAt(b *block.Block, at []int, row int) (_ point, ok bool) {
 	return point{b.Col(at[0]).Int64(row), b.Col(at[1]).Int64(row)}, !b.Col(at[1]).IsNull(row)
 }

@@ -108,7 +108,7 @@ func (o *operator) addBackend(zone string, capacity int64) *node {
 	return n
 }
 
-// follow does what the status says. Of two cures, it takes the one that suits what the status shows.
+// follow acts on the advice of the status. Where that offers two remedies, the figures in the status decide.
 func (o *operator) follow(s *admin.Status) {
 	c := o.c
 	if s == nil { // the frontends answer that too few of them run

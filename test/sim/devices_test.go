@@ -85,7 +85,9 @@ func sendBurst(_ context.Context, a actor) {
 		patience := oneOf(a.rng, upTo(a.rng, 20*time.Millisecond), a.client.maxWait, a.client.maxWait, a.client.maxWait, a.client.maxWait)
 		losesAnswers := a.rng.IntN(5) == 0
 		burst.Go(func() {
-			acked, sent, body := false, []*deviceRequest{r}, r.body
+			acked := false
+			sent := []*deviceRequest{r}
+			body := r.body
 			for i, to := range tries {
 				if i > 0 && later != nil {
 					sent, body = append(sent, later[i-1]), slices.Concat(body, later[i-1].body)
