@@ -162,15 +162,17 @@ func (n *Node) removeGoneSince(ctx context.Context, watch *replicaWatch) error {
 	if err != nil {
 		return err
 	}
+	var failure error
 	for _, id := range reply.ReplicaIds {
 		r, ok := byID[id]
 		if !ok || n.inDoubt(r.TabletID) {
 			continue
 		}
 		if err := n.Engine.RemoveReplica(ctx, r.TabletID, id); err != nil {
-			return err
+			failure = err // a full disk may need the space of the others too
+			continue
 		}
 		n.log.Info("a dropped replica was moved to the trash", "tablet_id", r.TabletID, "replica_id", id)
 	}
-	return nil
+	return failure
 }

@@ -231,3 +231,72 @@ func TestStartWithoutAByte(t *testing.T) {
 		}
 	})
 }
+
+// TestAFullDiskGivesUpFilesThatAreGone: a root that starts without a byte can record nothing, and has no other way to make room.
+func TestAFullDiskGivesUpFilesThatAreGone(t *testing.T) {
+	for name, c := range map[string]struct {
+		// before runs while the disk has room, and after once the engine has started without any.
+		before, after func(*uniqueReplica)
+		// left says that the tablet keeps its rows.
+		left bool
+	}{
+		"a removed replica": {after: func(r *uniqueReplica) {
+			remove := func() {
+				if err := r.RemoveReplica(r.t.Context(), uniqueTablet, 0); !doriserr.Is(err, doriserr.ExceededLimit) {
+					r.t.Errorf("removal: %v", err)
+				}
+			}
+			before := list(r.t, r.o.FS, "/r1/data/11")
+			pinned, err := r.Snapshot(r.t.Context(), part, uniqueTablet, 20)
+			check(r.t, err)
+			remove()
+			if now := list(r.t, r.o.FS, "/r1/data/11"); len(now) != len(before) {
+				r.t.Errorf("a reader has lost files: %v are left of %v", now, before)
+			}
+			check(r.t, pinned.Close())
+			remove()
+		}},
+		"a drop that was recorded": {
+			before: func(r *uniqueReplica) { check(r.t, r.DropPartition(r.t.Context(), part)) },
+			after:  func(r *uniqueReplica) { check(r.t, r.Trash(r.t.Context())) },
+		},
+		"the inputs of a compaction": {left: true, before: func(r *uniqueReplica) { compact(r.t, r.Engine, uniqueTablet) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			fs, o := tightOptions(t)
+			r := newUnique(t, fs, 2, 20)
+			r.o, r.runs = o, true
+			r.o.InlineLimitBytes, r.o.CompactMinFiles = 1, 3
+			r.start().load(2, 20)
+			r.mergeKeys()
+			if c.before != nil {
+				c.before(r)
+			}
+			r.stop()
+
+			fs.leave(0)
+			r.start()
+			if c.after != nil {
+				c.after(r)
+			}
+			switch dirs := list(t, fs, "/r1/data"); {
+			case c.left:
+				if got, want := len(list(t, fs, "/r1/data/11")), r.Stats().Files+len(r.runFiles()); got != want {
+					t.Errorf("%d files, of which %d are needed", got, want)
+				}
+				r.check(20, 20)
+			case len(dirs) > 0:
+				t.Errorf("the tablets %v still have files", dirs)
+			}
+			r.stop()
+			r.start().stop() // still full
+
+			fs.others.Store(0)
+			defer r.start().stop()
+			check(t, r.RemoveReplica(t.Context(), uniqueTablet, 0), r.EmptyTrash(t.Context()))
+			if got := r.Replicas(); len(got) > 0 || len(list(t, fs, "/r1/data")) > 0 {
+				t.Errorf("replicas %+v, files %v", got, list(t, fs, "/r1/data"))
+			}
+		})
+	}
+}

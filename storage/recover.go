@@ -240,26 +240,22 @@ func (rec *recovery) keyRuns() error {
 }
 
 // dropReplaced removes what was replaced before the start: no one reads it any
-// more, and the decision is durable.
+// more, and the decision is durable. The files go first, since a full disk needs their space.
 func (rec *recovery) dropReplaced() error {
-	if len(rec.replaced) == 0 || rec.r.ReadOnly {
-		return nil
-	}
-	err := rec.r.WriteSync(func(b *record.Batch) {
-		for _, old := range rec.replaced {
-			b.RemoveReplaced(old.tablet.Record().Gen, &old.Record)
-		}
-	})
-	if err != nil {
-		return err
-	}
 	for i := range rec.replaced {
 		if old := &rec.replaced[i]; old.Kind == rowset.File {
 			old.tablet.Store.Remove(old.ID)
 			delete(rec.named.Files, old.tablet.Store.Path(old.ID))
 		}
 	}
-	return nil
+	if len(rec.replaced) == 0 || rec.r.ReadOnly {
+		return nil
+	}
+	return rec.r.WriteSync(func(b *record.Batch) {
+		for _, old := range rec.replaced {
+			b.RemoveReplaced(old.tablet.Record().Gen, &old.Record)
+		}
+	})
 }
 
 // dropOrphans removes pending rowsets that have outlived their tablet's record, which expires only after a drop.
@@ -291,7 +287,7 @@ func (e *Engine) finishRecovery(ctx context.Context) error {
 	}
 	for _, t := range e.tablets.sorted() {
 		if t.Dropped() && e.tablets.beingRemoved(t) {
-			if err := e.RemoveReplica(ctx, t.TabletID, t.Record().Replica); err != nil && !t.Root.ReadOnly {
+			if err := e.RemoveReplica(ctx, t.TabletID, t.Record().Replica); err != nil && !errors.Is(err, disk.ErrRefused) {
 				return err
 			}
 			continue

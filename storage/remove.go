@@ -3,6 +3,7 @@ package storage
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"dorisgo/storage/record"
 	"dorisgo/storage/replica"
@@ -13,7 +14,8 @@ import (
 // nothing of it is left in memory or in Pebble, durably, and its files are in the
 // trash, those that a snapshot holds as soon as it is closed; the tablet may come
 // here again as another replica. A replica that is not here is not an error. A call
-// that was cut off is completed by the next start.
+// that was cut off is completed by the next start. A full disk gives up the replica's
+// files, as in DropPartitions, and the call fails and must be repeated.
 //
 // That the replica was here stays known while the partition is, so that no one
 // takes the tablet for one that never had rows.
@@ -22,6 +24,9 @@ func (e *Engine) RemoveReplica(ctx context.Context, tabletID, replicaID int64) e
 	if t == nil {
 		e.tablets.forgetLost(func(id int64, l lostTablet) bool { return id == tabletID && l.replica == replicaID })
 		return nil
+	}
+	if t.Root.Exhausted() && t.Record().Is(replicaID) {
+		return errors.Join(t.RemoveFiles(), t.Root.ErrFull())
 	}
 	removed, err := e.markRemoved(t, replicaID)
 	if err != nil || !removed {

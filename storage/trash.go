@@ -78,10 +78,7 @@ func (c *trashCollector) collect(ctx context.Context, age time.Duration) error {
 		if r.Err() != nil {
 			continue
 		}
-		if !r.Exhausted() {
-			errs = append(errs, c.collectRoot(r, cutoff, forget))
-		}
-		errs = append(errs, r.ExpireTrash(cutoff))
+		errs = append(errs, c.collectRoot(r, cutoff, forget), r.ExpireTrash(cutoff))
 	}
 	if slices.ContainsFunc(c.e.roots, (*disk.Root).Exhausted) {
 		c.due.Store(true)
@@ -100,8 +97,13 @@ func (c *trashCollector) collectRoot(r *disk.Root, cutoffMs, forgetMs int64) err
 	}
 	var errs []error
 	var freed bool
+	exhausted := r.Exhausted()
 	for _, t := range c.e.tablets.sorted() {
-		if t.Root == r && t.Dropped() {
+		switch {
+		case t.Root != r || !t.Dropped():
+		case exhausted:
+			errs = append(errs, t.RemoveFiles())
+		default:
 			did, err := t.Discard(cutoffMs, forgetMs)
 			if errors.Is(err, replica.ErrInUse) {
 				c.due.Store(true)

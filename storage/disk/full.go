@@ -86,7 +86,8 @@ func (r *Root) Exhausted() bool {
 		return false // its disk may hang
 	}
 	free, known := r.free()
-	return r.Full() || known && free < openMargin
+	takesLoads := r.opts.MinFreeBytes > 0 && free >= r.floor() // its floor may be below the margin
+	return r.Full() || known && free < openMargin && !takesLoads
 }
 
 // WritesWait reports whether a write waits for room.

@@ -54,6 +54,21 @@ func (t *Replica) Discard(expiredMs, forgetMs int64) (freed bool, err error) {
 	return err == nil, err
 }
 
+// RemoveFiles frees the space of a replica that is gone, on a disk that has no room to record that. One that is in use keeps its files.
+func (t *Replica) RemoveFiles() error {
+	locked := t.tryLockMerges()
+	if !locked {
+		return nil
+	}
+	defer t.flushMu.Unlock()
+	defer t.compactMu.Unlock()
+	if t.Detached.Load() || t.InUse() {
+		return nil
+	}
+	defer t.env.Keys.Cache.CloseIdle() // an open file keeps its space
+	return t.Store.RemoveDir()
+}
+
 // Erase waits for the merges of a dropped replica, calls moveFiles, and deletes all that Pebble has of it.
 // The files go first, since the tablet's next replica gets the same directory. No lock of the engine is held.
 func (t *Replica) Erase(ctx context.Context, moveFiles func(*Replica) error) error {

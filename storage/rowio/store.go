@@ -231,7 +231,12 @@ func (s *Store) TrashDir(why string) error {
 }
 
 // RemoveDir removes the directory, if it exists.
-func (s *Store) RemoveDir() error { return unlessMissing(s.Root.FS.RemoveAll(s.Dir())) }
+func (s *Store) RemoveDir() error {
+	s.dirMu.Lock()
+	defer s.dirMu.Unlock()
+	s.DirDurable = false
+	return unlessMissing(s.Root.FS.RemoveAll(s.Dir()))
+}
 
 func unlessMissing(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
