@@ -83,19 +83,16 @@ func (o *operator) smallestDisk() *node {
 
 // restartHastily stops a backend before the last one has its clones, so that acknowledged rows wait for a majority.
 func (o *operator) restartHastily() {
-	c, cl := o.c, o.c.client()
-	holdClones := func(hold bool) {
-		cl.mustExec(fmt.Sprintf(`ADMIN SET FRONTEND CONFIG ("disable_tablet_scheduler" = "%t")`, hold))
-	}
+	c := o.c
 	order := o.rng.Perm(len(c.be))
-	holdClones(true) // as if the tablets were large
+	c.holdClones(true)
 	o.change(c.be[order[0]].stop)
 	time.Sleep(grace)
 	o.change(c.be[order[0]].start)
 	c.until(time.Minute, "all nodes are up", c.up)
 	o.change(c.be[order[1]].stop)
 	time.Sleep(3 * time.Minute)
-	o.change(func() { holdClones(false) })
+	o.change(func() { c.holdClones(false) })
 	time.Sleep(3 * grace) // the start of the backend would wake the replays
 }
 

@@ -212,6 +212,14 @@ func (c *cluster) propose(command meta.Command) {
 	})
 }
 
+// setOnFrontends changes a key that each frontend keeps for itself, since any of them may lead.
+func (c *cluster) setOnFrontends(key string, value any) {
+	c.t.Helper()
+	for _, n := range c.fe {
+		c.clientOf(n).mustExec(fmt.Sprintf(`ADMIN SET FRONTEND CONFIG (%q = "%v")`, key, value))
+	}
+}
+
 // finishUpgrade raises the feature level to that of this build.
 func (c *cluster) finishUpgrade() {
 	if c.oldLevel != 0 {

@@ -192,9 +192,11 @@ func (d *disk) Lock(name string) (c io.Closer, err error) {
 }
 
 func (d *disk) GetDiskUsage(dir string) (vfs.DiskUsage, error) {
-	// A start needs a free megabyte, which is little of a real disk and all of these. It takes no time.
-	if n := d.incarnation.node; n.capacity.total.Load() > 0 && dir == n.root() && time.Now().After(d.mounted) {
-		return d.usage(), nil
+	// A start needs a free megabyte, which is little of a real disk and all of these. So a start, which takes no time, sees only a disk without a byte.
+	if n := d.incarnation.node; n.capacity.total.Load() > 0 && dir == n.root() {
+		if u := d.usage(); u.AvailBytes == 0 || time.Now().After(d.mounted) {
+			return u, nil
+		}
 	}
 	used := max(d.incarnation.node.usedPercent.Load(), 1) << 30
 	return vfs.DiskUsage{AvailBytes: 100<<30 - used, TotalBytes: 100 << 30, UsedBytes: used}, nil

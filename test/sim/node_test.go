@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/netip"
@@ -21,6 +22,7 @@ import (
 	"dorisgo/raftfsm"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
+	"dorisgo/storage"
 )
 
 const (
@@ -247,7 +249,7 @@ func (l *incarnation) run() {
 	}
 }
 
-// exit is the end of a process that gives up. Of the faults here, only a disk that fails, or hangs for good, is a reason.
+// exit is the end of a process that gives up. Of the faults here, only a disk that fails, hangs for good or was full is a reason.
 func (l *incarnation) exit(err error) {
 	switch {
 	case l.over():
@@ -255,6 +257,9 @@ func (l *incarnation) exit(err error) {
 		l.node.destroy()
 	case l.node.c.slow.hangs(l.node) && strings.Contains(err.Error(), "the disk hangs"):
 		l.end("exits, since its disk hangs", false)
+	case errors.Is(err, storage.ErrRoom) && l.node.capacity.total.Load() > 0:
+		l.end("restarts, since its disk has room again", false)
+		l.node.start()
 	case l.metIOError.Load() && strings.Contains(err.Error(), syscall.EIO.Error()):
 		l.end("exits, since its disk fails", false)
 	default:
