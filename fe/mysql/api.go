@@ -13,7 +13,7 @@ import (
 type Handler interface {
 	// Credential is what the user must prove. found is false for a user
 	// that does not exist: the client is then led through the same steps and
-	// refused as for a wrong password. An error ends the login.
+	// refused as for a wrong password, after Decide. An error ends the login.
 	Credential(ctx context.Context, user string, remote net.Addr) (c Credential, found bool, err error)
 	// Connect makes the session of a client that has proved who it is;
 	// Session.SetUser follows. info may be kept.

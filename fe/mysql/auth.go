@@ -31,7 +31,7 @@ func (c *conn) authenticate(ctx context.Context, r *login, fresh bool) error {
 	} else if err != nil {
 		return err
 	} else if !found {
-		cred = c.server.nobody
+		cred.Native, cred.SHA2 = c.server.nobody.Native, c.server.nobody.SHA2
 	}
 	plugin := c.server.opt.AuthPlugin
 	if r.plugin == proto.AUTH_CACHING_SHA2_PASSWORD {

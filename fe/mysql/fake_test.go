@@ -22,6 +22,7 @@ import (
 // fake is a Handler whose sessions answer from a table.
 type fake struct {
 	users   map[string]Credential
+	unknown Credential // of all other names
 	queries map[string]func(ctx context.Context, s *fakeSession, w *ResultWriter) error
 	closed  error        // nobody may log in
 	max     atomic.Int64 // bytes
@@ -48,6 +49,9 @@ func newFake() *fake {
 
 func (f *fake) Credential(_ context.Context, user string, _ net.Addr) (Credential, bool, error) {
 	c, ok := f.users[user]
+	if !ok {
+		c = f.unknown
+	}
 	return c, ok, f.closed
 }
 

@@ -2,7 +2,9 @@ package mysql
 
 import (
 	"bytes"
+	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"strings"
@@ -107,6 +109,22 @@ func TestLogin(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// TestAnUnknownUserIsDecidedToo: Decide counts and delays failures, so its absence would show which users exist.
+func TestAnUnknownUserIsDecidedToo(t *testing.T) {
+	f := newFake()
+	f.unknown.Decide = func(_ context.Context, right, _ bool) error {
+		return fmt.Errorf("decided, and right is %t", right)
+	}
+	_, p := serve(t, f, Options{})
+	for _, password := range []string{"", "guess"} {
+		c := open(t, p.dial(t))
+		c.write(c.response(rawCaps, "nobody", "", proto.AUTH_NATIVE_PASSWORD, scramble(proto.AUTH_NATIVE_PASSWORD, password, c.salt)))
+		if answer := c.read(); !bytes.Contains(answer, []byte("decided, and right is false")) {
+			t.Errorf("password %q gets %q", password, answer)
+		}
 	}
 }
 
