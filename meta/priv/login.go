@@ -167,18 +167,25 @@ func (g *Guard) Account(l Login) (string, *meta.User) {
 // LogIn checks and counts a login of the client that ctx has (origin.With). It returns the results of Account, even
 // with an error. The caller must go on under that name.
 func (g *Guard) LogIn(ctx context.Context, l Login) (string, *meta.User, error) {
+	name, u := g.Account(l)
 	if err := g.CheckTransport(ctx); err != nil {
 		g.Failures.Add(1)
-		name, u := g.Account(l)
 		return name, u, err
 	}
-	name, u, err := g.logIn(ctx, l)
-	from := origin.From(ctx).Addr
-	delay := g.throttle.note(from, name, err == nil)
+	client := origin.From(ctx)
+	from := addressOf(client)
+	endTurn, err := g.throttle.awaitTurn(from, name, u)
+	if err != nil {
+		g.Failures.Add(1)
+		return name, u, err
+	}
+	defer endTurn()
+	name, u, err = g.logIn(ctx, l)
+	delay := g.throttle.note(from, u, err == nil)
 	if err != nil {
 		failures, minute := g.Failures.Add(1), time.Now().Unix()/60
 		if delay > 0 && g.Logger != nil && g.warned.Swap(minute) != minute {
-			g.Logger.Warn("an address keeps failing to log in, and is slowed down (logged once a minute)", "remote", from, "failed_logins", failures)
+			g.Logger.Warn("an address keeps failing to log in, and is slowed down (logged once a minute)", "remote", client.Addr, "failed_logins", failures)
 		}
 	}
 	time.Sleep(delay) // ctx would let a client cut it short, by closing its half of the connection

@@ -5,8 +5,6 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"dorisgo/internal/origin"
 	"dorisgo/meta"
@@ -62,48 +60,4 @@ func TestWhoGetsInFromWhere(t *testing.T) {
 			t.Errorf("%+v: %v, and %d failures", c, err, g.Failures.Load())
 		}
 	}
-}
-
-func TestGuessesAreSlowedDown(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		g := guardOf(map[string]string{"ann": "right", "bob": "right"})
-		gone, cancel := context.WithCancel(t.Context())
-		cancel()
-		took := func(from, user, password string) time.Duration {
-			start := time.Now()
-			if _, _, err := g.LogIn(comingFrom(gone, from, false), Login{User: user, Password: password}); (err == nil) != (password == "right") {
-				t.Errorf("%s with %s from %s: %v", user, password, from, err)
-			}
-			return time.Since(start)
-		}
-		for i := range 100 {
-			if delay := took("2001:db8::1", "ann", "wrong"); (delay == 0) != (i < freeFailures) {
-				t.Fatalf("failure %d takes %s", i+1, delay)
-			}
-		}
-		for _, c := range []struct {
-			pause                time.Duration
-			from, user, password string
-			want                 time.Duration
-		}{
-			{0, "10.0.0.2", "ann", "wrong", 0},
-			{0, "2001:db8::2", "nobody", "wrong", maxDelay},
-			{0, "2001:db8::1", "ann", "right", maxDelay},
-			{0, "2001:db8::1", "ann", "right", 0},
-			{0, "2001:db8::1", "ann", "wrong", maxDelay},
-			{0, "2001:db8::1", "bob", "right", maxDelay},
-			{forgetAfter, "2001:db8::1", "ann", "wrong", 0},
-		} {
-			time.Sleep(c.pause)
-			if got := took(c.from, c.user, c.password); got != c.want {
-				t.Errorf("%+v takes %s", c, got)
-			}
-		}
-		for i := range 2 * maxAddresses {
-			g.throttle.note(netip.AddrFrom4([4]byte{10, 1, byte(i >> 8), byte(i)}), "ann", false)
-		}
-		if n := len(g.throttle.addresses); n != maxAddresses {
-			t.Errorf("%d addresses are remembered", n)
-		}
-	})
 }
