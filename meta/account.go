@@ -38,6 +38,19 @@ type Account struct {
 	PasswordMs, ExpiresMs int64
 	// OldHashes are the NativeHash of earlier passwords, newest first, as far as History has needed them.
 	OldHashes [][]byte
+	// EndedLogins are the latest logins to the web page that the user has logged out of, in ascending order. A login
+	// is known by the second at which it would expire.
+	EndedLogins []int64
+}
+
+// maxEndedLogins bounds Account.EndedLogins. Apply depends on it.
+const maxEndedLogins = 64
+
+// LoginHasEnded reports whether the user has logged out of a login. One that is older than all of a full list may
+// have been forgotten, and so counts as ended.
+func (a *Account) LoginHasEnded(login int64) bool {
+	at, found := slices.BinarySearch(a.EndedLogins, login)
+	return found || at == 0 && len(a.EndedLogins) == maxEndedLogins
 }
 
 // Unlimited is a LockSeconds or LifetimeSeconds without end, and a History that allows every password.
@@ -67,6 +80,7 @@ const (
 	SetLifetime
 	SetLocked
 	SetBlocked
+	EndLogin
 )
 
 // With returns the account with options that were set at a time.
@@ -93,6 +107,11 @@ func (a Account) With(options []UserOption, wallMs int64) Account {
 			a.Locked, a.BlockedMs = o.Value != 0, 0
 		case SetBlocked:
 			a.BlockedMs = wallMs
+		case EndLogin:
+			ended := append(slices.Clone(a.EndedLogins), o.Value)
+			slices.Sort(ended)
+			ended = slices.Compact(ended)
+			a.EndedLogins = ended[max(0, len(ended)-maxEndedLogins):]
 		}
 	}
 	return a

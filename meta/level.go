@@ -102,6 +102,7 @@ import (
 //   - an overwrite has no rows for a period that the history of a view has;
 //   - a SUM column is widened without a rewrite, and one of FLOAT may become DOUBLE;
 //   - a table remembers the chunks of files that it got;
+//   - an account remembers the logins to the web page that have ended;
 //   - a transaction may have DELETEs by predicate, in the same version as its rows;
 //   - a commit may have derived tokens, and a label outlives its transaction;
 //   - a running backend can report that the only WAL of a group is gone;
@@ -269,6 +270,9 @@ func (s *State) MayPropose(c Command) error {
 			return doriserr.New(doriserr.Unsupported, "zones need feature level %d, and this cluster is at %d", SiteLevel, s.featureLevel)
 		}
 	case *AlterUser:
+		if s.featureLevel < ClosedLevel && slices.ContainsFunc(c.Options, func(o UserOption) bool { return o.Kind == EndLogin }) {
+			return doriserr.New(doriserr.Unsupported, "ending a login needs feature level %d, and this cluster is at %d: finish its upgrade", ClosedLevel, s.featureLevel)
+		}
 		return s.CheckAccounts()
 	case *CreateUser:
 		if userToPB(&c.User).Account != nil {

@@ -174,7 +174,7 @@ func recordLogs(t *testing.T) {
 	logs = append(logs, level6EdgeLogs(t)...)
 	logs = append(logs, walkExemptions(t)...)
 	logs = append(logs, seriesLog(t), walkPartial(t), readingLog(t))
-	logs = append(logs, walkChunks(t))
+	logs = append(logs, walkChunks(t), walkEndedLogins(t))
 	for _, log := range append(logs, level3Logs(t)...) {
 		b := binary.AppendUvarint(nil, uint64(len(log)))
 		for _, data := range log {

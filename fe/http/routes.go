@@ -154,6 +154,7 @@ var paths = []path{
 	{route.Doc{Pattern: "GET /{$}", Does: "The [web page](page.md). The paths below `/ui/` are internal to the page, and may change."}, (*Server).page, true},
 	{route.Doc{Pattern: "GET /ui/{file}"}, (*Server).page, true},
 	{route.Doc{Pattern: "POST /ui/sign-in"}, (*Server).page, true},
+	{route.Doc{Pattern: "POST /ui/sign-out"}, (*Server).page, true},
 	{route.Doc{Pattern: "GET /ui/events"}, (*Server).page, true},
 	{route.Doc{Pattern: "POST /ui/sql"}, (*Server).page, true},
 	{route.Doc{Pattern: "GET /ui/columns"}, (*Server).page, true},

@@ -1,7 +1,7 @@
 // Package page is the web page of a frontend (docs/page.md). The files in ui/ are served as
 // they are; they call these paths:
 //
-//   - POST /ui/sign-in exchanges a password for a ticket (ticket.go);
+//   - POST /ui/sign-in exchanges a password for a ticket, and /ui/sign-out makes that void (ticket.go);
 //   - GET /ui/events streams the feeds that the open view shows (events.go, feeds.go);
 //   - POST /ui/sql runs statements in a session of its own (script.go). Whatever a button
 //     does is such a statement, but for the next two;

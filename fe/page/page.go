@@ -59,6 +59,8 @@ type Config struct {
 	Outage Outage
 	// Sign authenticates a message in a way that only the cluster's nodes can.
 	Sign func(message []byte) []byte
+	// Change has the leader apply a command.
+	Change func(context.Context, meta.Command) (meta.Result, error)
 	// Audit may be nil.
 	Audit  *audit.Events
 	Logger *slog.Logger
@@ -95,6 +97,7 @@ func New(cfg Config) *Page {
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, files, "ui/index.html") })
 	mux.Handle("GET /ui/{file}", http.FileServerFS(files))
 	mux.Handle("POST /ui/sign-in", handler(p.logIn))
+	mux.Handle("POST /ui/sign-out", handler(p.logOut))
 	mux.Handle("GET "+eventsPath, p.loggedIn(&p.streams, p.events))
 	mux.Handle("POST /ui/sql", p.loggedIn(&p.scripts, p.sql))
 	mux.Handle("GET /ui/columns", p.loggedIn(&p.scripts, p.columns))
@@ -140,15 +143,15 @@ func (h handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // loggedIn lets in who has a ticket and a place in the quota.
 func (p *Page) loggedIn(q *quota, next func(w http.ResponseWriter, r *http.Request, user string) error) handler {
 	return func(w http.ResponseWriter, r *http.Request) error {
-		user, err := p.bearer(r)
+		c, err := p.bearer(r)
 		if err != nil {
 			return err
 		}
-		if err := q.take(user); err != nil {
+		if err := q.take(c.user); err != nil {
 			return err
 		}
-		defer q.giveBack(user)
-		return next(w, r, user)
+		defer q.giveBack(c.user)
+		return next(w, r, c.user)
 	}
 }
 

@@ -2,6 +2,7 @@ package page
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/http"
 	"strings"
@@ -14,7 +15,11 @@ import (
 	"dorisgo/meta/priv"
 )
 
-const ticketLifetime = 12 * time.Hour
+const (
+	ticketLifetime = 12 * time.Hour
+	// logOutTime bounds the wait for a leader.
+	logOutTime = 30 * time.Second
+)
 
 var errLoggedOut = doriserr.New(doriserr.AccessDenied, "Your session has ended. Log in again.")
 
@@ -47,31 +52,35 @@ func (p *Page) account(r *http.Request, name string) (a account, err error) {
 // ticket proves a login to every frontend, so that a load balancer may choose any. The
 // signature covers the password's hashes: it is void once they change.
 func (p *Page) ticket(a account, until int64) string {
-	claim := fmt.Sprintf("%x.%d.", a.Name, until)
-	return fmt.Sprintf("%s%x", claim, p.cfg.Sign(fmt.Appendf(nil, "ticket %s %s %s", claim, a.clusterID, a.Stamp())))
+	text := fmt.Sprintf("%x.%d.", a.Name, until)
+	return fmt.Sprintf("%s%x", text, p.cfg.Sign(fmt.Appendf(nil, "ticket %s %s %s", text, a.clusterID, a.Stamp())))
 }
 
-// bearer is the user whose valid ticket a request has.
-func (p *Page) bearer(r *http.Request) (_ string, err error) {
-	var user string
-	defer func() { p.cfg.Audit.HTTPLogin("page", r, user, err) }()
+// claim is what a ticket says.
+type claim struct {
+	user  string
+	until int64
+}
+
+// bearer is the claim of a request's ticket, which is valid unless there is an error.
+func (p *Page) bearer(r *http.Request) (c claim, err error) {
+	defer func() { p.cfg.Audit.HTTPLogin("page", r, c.user, err) }()
 	ticket := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
-	var until int64
-	if _, err := fmt.Sscanf(ticket, "%x.%d.", &user, &until); err != nil || time.Now().Unix() >= until {
-		return "", errLoggedOut
+	if _, err := fmt.Sscanf(ticket, "%x.%d.", &c.user, &c.until); err != nil || time.Now().Unix() >= c.until {
+		return c, errLoggedOut
 	}
-	a, err := p.account(r, user)
+	a, err := p.account(r, c.user)
 	if err != nil {
-		return "", err
+		return c, err
 	}
-	valid := a.User != nil && signer.Equal(ticket, p.ticket(a, until))
+	valid := a.User != nil && signer.Equal(ticket, p.ticket(a, c.until)) && !a.LoginHasEnded(c.until)
 	if a.closed != nil && (!valid || r.URL.Path != eventsPath || priv.CheckAccount(a.User) != nil) {
-		return "", a.closed
+		return c, a.closed
 	}
 	if !valid {
-		return "", errLoggedOut
+		return c, errLoggedOut
 	}
-	return user, cmp.Or(p.cfg.Guard.CheckOrigin(r.Context(), a.User), priv.CheckAccount(a.User))
+	return c, cmp.Or(p.cfg.Guard.CheckOrigin(r.Context(), a.User), priv.CheckAccount(a.User))
 }
 
 func (p *Page) logIn(w http.ResponseWriter, r *http.Request) (err error) {
@@ -97,6 +106,23 @@ func (p *Page) logIn(w http.ResponseWriter, r *http.Request) (err error) {
 		return err
 	}
 	p.cfg.Logger.Info("login to the web page", "user", q.User, "remote", r.RemoteAddr)
-	writeJSON(w, map[string]string{"user": a.Name, "ticket": p.ticket(a, time.Now().Add(ticketLifetime).Unix())})
+	until := time.Now().Add(ticketLifetime).Unix()
+	for a.LoginHasEnded(until) { // one that began in the same second
+		until++
+	}
+	writeJSON(w, map[string]string{"user": a.Name, "ticket": p.ticket(a, until)})
 	return nil
+}
+
+// logOut makes a ticket void at every frontend, wherever it was copied to.
+func (p *Page) logOut(_ http.ResponseWriter, r *http.Request) error {
+	c, err := p.bearer(r)
+	if err != nil {
+		return err
+	}
+	// The browser does not wait for the answer.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), logOutTime)
+	defer cancel()
+	_, err = p.cfg.Change(ctx, &meta.AlterUser{WallMs: time.Now().UnixMilli(), Name: c.user, Options: []meta.UserOption{{Kind: meta.EndLogin, Value: c.until}}})
+	return err
 }

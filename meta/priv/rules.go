@@ -230,6 +230,7 @@ var rules = []Rule{
 	{"FE GET /{$}", open, nil},
 	{"FE GET /ui/{file}", open, nil},
 	{"FE POST /ui/sign-in", open, nil},
+	{"FE POST /ui/sign-out", login, nil},
 	{"FE GET /ui/events", login, nil}, // and what the statements need that show the same
 	{"FE POST /ui/sql", login, nil},
 	{"FE GET /ui/columns", login, nil}, // and what SHOW COLUMNS needs

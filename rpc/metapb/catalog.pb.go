@@ -3542,6 +3542,7 @@ type Account struct {
 	PasswordMs      int64                  `protobuf:"varint,11,opt,name=password_ms,json=passwordMs,proto3" json:"password_ms,omitempty"`
 	ExpiresMs       int64                  `protobuf:"varint,12,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
 	OldHashes       [][]byte               `protobuf:"bytes,13,rep,name=old_hashes,json=oldHashes,proto3" json:"old_hashes,omitempty"`
+	EndedLogins     []int64                `protobuf:"varint,14,rep,packed,name=ended_logins,json=endedLogins,proto3" json:"ended_logins,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -3663,6 +3664,13 @@ func (x *Account) GetExpiresMs() int64 {
 func (x *Account) GetOldHashes() [][]byte {
 	if x != nil {
 		return x.OldHashes
+	}
+	return nil
+}
+
+func (x *Account) GetEndedLogins() []int64 {
+	if x != nil {
+		return x.EndedLogins
 	}
 	return nil
 }
@@ -4139,7 +4147,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\tgrants_on\x18\x05 \x03(\v2\x15.dorisgo.metapb.GrantR\bgrantsOn\x12\x14\n" +
 	"\x05roles\x18\x06 \x03(\tR\x05roles\x12%\n" +
 	"\x0epassword_index\x18\a \x01(\x04R\rpasswordIndex\x121\n" +
-	"\aaccount\x18\b \x01(\v2\x17.dorisgo.metapb.AccountR\aaccount\"\xb2\x03\n" +
+	"\aaccount\x18\b \x01(\v2\x17.dorisgo.metapb.AccountR\aaccount\"\xd5\x03\n" +
 	"\aAccount\x12\x18\n" +
 	"\acomment\x18\x01 \x01(\tR\acomment\x12'\n" +
 	"\x0fmax_connections\x18\x02 \x01(\x03R\x0emaxConnections\x12#\n" +
@@ -4158,7 +4166,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\n" +
 	"expires_ms\x18\f \x01(\x03R\texpiresMs\x12\x1d\n" +
 	"\n" +
-	"old_hashes\x18\r \x03(\fR\toldHashes\"I\n" +
+	"old_hashes\x18\r \x03(\fR\toldHashes\x12!\n" +
+	"\fended_logins\x18\x0e \x03(\x03R\vendedLogins\"I\n" +
 	"\x04Role\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12-\n" +
 	"\x06grants\x18\x02 \x03(\v2\x15.dorisgo.metapb.GrantR\x06grants\"M\n" +

@@ -18,6 +18,9 @@ func TestLogOutEndsEveryTab(t *testing.T) {
 	b.until(`[...duplicate.document.querySelectorAll("button")].find(b => b.textContent.includes("Log out")).click() ?? true`)
 	b.until(`!sessionStorage.session && who.textContent === ""`)
 
+	// The frontend no longer takes the ticket.
+	b.until(`(fetch("ui/columns", {headers: {Authorization: "Bearer " + JSON.parse(%q).ticket}}).then(r => window.answer = r.status), window.answer === 401)`, login)
+
 	// A tab that has slept meanwhile still has its copy.
 	b.until(`sessionStorage.session = %q`, login)
 	run(b, dp.Reload())

@@ -185,6 +185,42 @@ func TestPage(t *testing.T) {
 	}
 }
 
+func TestLogOutVoidsATicketEverywhere(t *testing.T) {
+	t.Parallel()
+	c := startWith(t, Options{Frontends: 3, Backends: 1})
+	connect(t, c, 0).exec("CREATE USER ann IDENTIFIED BY 'secret'")
+	var urls []string
+	for _, frontend := range c.FEs {
+		server := httptest.NewServer(locally(frontend.Node.Page()))
+		t.Cleanup(server.Close)
+		urls = append(urls, server.URL)
+	}
+	check := func(v visitor, what string, want int) {
+		t.Helper()
+		for _, url := range urls {
+			v.url = url
+			if got := v.ask("/ui/sql", `{"sql":"SHOW DATABASES"}`).StatusCode; got != want {
+				t.Errorf("%s gets %d, want %d", what, got, want)
+			}
+		}
+	}
+	elsewhere := visitor{t: t, url: urls[0]}.as("ann", "secret")
+	time.Sleep(time.Second) // logins of the same second are one
+	for _, url := range urls {
+		ann := visitor{t: t, url: url}.as("ann", "secret")
+		check(ann, "a new login", http.StatusOK)
+		stream := ann.ask("/ui/events?feed=databases", "")
+		if reply := ann.ask("/ui/sign-out", "{}"); reply.StatusCode != http.StatusOK {
+			t.Fatalf("Log out gets %s", reply.Status)
+		}
+		check(ann, "a login that has ended", http.StatusUnauthorized)
+		if _, err := io.Copy(io.Discard, stream.Body); err != nil {
+			t.Errorf("the stream does not end: %v", err)
+		}
+	}
+	check(elsewhere, "the user's other login", http.StatusOK)
+}
+
 // TestANewPageHasADeadBackendsPast: nobody has logged in before the backend dies.
 func TestANewPageHasADeadBackendsPast(t *testing.T) {
 	t.Parallel()

@@ -7,6 +7,11 @@ export async function logIn(user, password) {
   sessionStorage.setItem('session', JSON.stringify({...await (await call('sign-in', {user, password})).json(), id: Math.random()}));
 }
 
+// endLogin makes the ticket void. The request outlives the page. It fails in an outage, which must not hold up logOut.
+export function endLogin() {
+  fetch('ui/sign-out', {method: 'POST', keepalive: true, headers: {Authorization: `Bearer ${session()?.ticket}`}}).catch(() => {});
+}
+
 // logOut reloads the page, which leaves nothing of what the user saw.
 export function logOut(why = '') {
   if (session()) localStorage.setItem('ended', JSON.stringify([session().id, ...ended()].slice(0, maxEnded)));

@@ -94,6 +94,7 @@ const actions = {
   stop: sql.stop,
   logOut() {
     forget();
+    api.endLogin();
     api.logOut();
   },
   close: () => $('dialog').close(),
