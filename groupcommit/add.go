@@ -136,8 +136,11 @@ func (t *table) place(l *Load, async bool) (j joined, wait *opening, err error) 
 		wait.waiters++
 		return joined{}, wait, nil
 	}
-	if err := q.txn.Admits(l.BeginBy); err != nil {
+	if err := cmp.Or(q.txn.Admits(l.BeginBy), txn.CheckFence(l.FirstAutoID, q.txn.AutoFence)); err != nil {
 		return joined{}, nil, err
+	}
+	if q.draft != nil {
+		q.draft.AddAutoID(l.FirstAutoID)
 	}
 	p, err := q.append(l, now)
 	if err != nil {

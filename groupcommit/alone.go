@@ -1,6 +1,7 @@
 package groupcommit
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"sync"
@@ -8,6 +9,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/meta/txn"
 )
 
 // AddAlone gives a load a group of its own, in sync mode: for one that is larger
@@ -106,6 +108,7 @@ func (t *table) joinAlone(ctx context.Context, l *Load, next Stream, written fun
 	o.waiters, o.loads, o.reason, o.sealedAt = 1, 1, SealBytes, time.Now()
 	o.seen.put(l.id(), place{group: o.number})
 	token, final, parts, beginBy := l.Token, l.Final, l.Parts, l.BeginBy
+	firstID := l.FirstAutoID
 	t.m.wg.Go(func() {
 		o.err = o.begin()
 		close(o.ready)
@@ -113,7 +116,7 @@ func (t *table) joinAlone(ctx context.Context, l *Load, next Stream, written fun
 			o.abandon()
 			return
 		}
-		o.commitStream(ctx, beginBy, next, written, func() {
+		o.commitStream(ctx, beginBy, firstID, next, written, func() {
 			if final != nil {
 				token = final()
 			}
@@ -126,7 +129,7 @@ func (t *table) joinAlone(ctx context.Context, l *Load, next Stream, written fun
 
 // commitStream is run for a batch of one load, whose blocks come from next. It calls written
 // when it needs them no more, and addTokens if it has got them all.
-func (b *batch) commitStream(ctx context.Context, beginBy int64, next Stream, written, addTokens func()) {
+func (b *batch) commitStream(ctx context.Context, beginBy, firstID int64, next Stream, written, addTokens func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(b.t.m.ctx, cancel)()
@@ -139,7 +142,7 @@ func (b *batch) commitStream(ctx context.Context, beginBy int64, next Stream, wr
 	}
 	b.commit(ctx, func(ctx context.Context) (Written, error) {
 		defer written()
-		if err := b.txn.Admits(beginBy); err != nil {
+		if err := cmp.Or(b.txn.Admits(beginBy), txn.CheckFence(firstID, b.txn.AutoFence)); err != nil {
 			return nil, err
 		}
 		w, err := b.t.m.sink.WriteStream(ctx, b.txn, b.tbl, counted)

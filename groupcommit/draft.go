@@ -172,6 +172,9 @@ func (b *batch) beginAfter(failed FailedDraft) (Txn, error) {
 		tx, err := b.beginLate(callTimeout)
 		if err == nil || doriserr.Decided(err) || doriserr.Is(err, doriserr.NotAdmitted) {
 			why := cmp.Or(failed.Doubt(tx, err), b.err)
+			if why == nil && !tx.Committed {
+				why = txn.CheckFence(b.draft.FirstAutoID, tx.AutoFence)
+			}
 			if err == nil && why != nil {
 				_ = b.abort(tx, why.Error()) // else it ends with this incarnation
 			}

@@ -32,6 +32,8 @@ type Load struct {
 	Token   txn.Token
 	Final   func() txn.Token
 	BeginBy int64
+	// FirstAutoID is the first automatic id in the rows, or 0. A stream has none, since it is numbered after its begin.
+	FirstAutoID int64
 	// Parts, unless it is nil, divides all rows among requests with derived tokens. Only the commit finds their repeats.
 	Parts []Part
 	// Encoded are the rows in the block codec, exactly Rows of them. Add does
@@ -133,6 +135,8 @@ type Txn struct {
 	Committed bool
 	// ForgottenBefore is txn.Book.ForgottenBefore after the begin.
 	ForgottenBefore int64
+	// AutoFence is that of the table after the begin. The transaction takes no rows that fail txn.CheckFence.
+	AutoFence int64
 }
 
 // BeginRequest asks for a group's transaction.

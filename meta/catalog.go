@@ -85,6 +85,8 @@ type Table struct {
 	Indexes []Index
 	// AutoStart is the lowest automatic id. Those through AutoReserved may be in use.
 	AutoStart, AutoReserved int64
+	// AutoFence is the highest automatic id whose row may enter no new transaction, since a client may have taken the id.
+	AutoFence int64
 	// SchemaChanges are the latest ones, oldest first.
 	SchemaChanges []SchemaChange
 	// IndexBuilds are the latest jobs of BUILD INDEX, oldest first.

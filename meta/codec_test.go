@@ -119,6 +119,8 @@ func TestOptionalFieldsSurviveTheLog(t *testing.T) {
 		&CreateTable{Table: &Table{RejectedID: 1, Emptied: 4, Props: Properties{BadRows: BadRows{true, 2, 3, true}}}},
 		&ReconcilePartition{PartitionID: 1, Forget: 3, Through: 7, Groups: []uint64{8}},
 		&ReportDurable{BackendID: 1, BootEpoch: 2, Counted: 3},
+		&ReserveIDs{TableID: 1, Fence: 2},
+		&CreateTable{Table: &Table{AutoFence: 1}},
 		&RegisterFrontend{RequestID: [16]byte{4}, Frontend: Frontend{ID: "fe", Number: 5, BootEpoch: 6, FeatureLevel: 7}},
 		&RegisterBackend{UUID: "u", FeatureLevel: 8},
 		&InitCluster{ClusterID: "c", MetaEpoch: 1, Config: map[string]string{"k": "v", "a": "b"}, NativeHash: []byte{1}, SHA2Hash: []byte{2}},

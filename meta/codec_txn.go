@@ -56,7 +56,7 @@ func draftToPB(d *txn.Draft) *metapb.Draft {
 	}
 	return &metapb.Draft{
 		Id: d.ID, MadeFsm: d.MadeFSM, TableId: d.TableID, TableIndex: d.TableIndex,
-		Members: d.Members, GroupId: idToPB(d.GroupID), TimeoutMs: d.TimeoutMs, Coordinator: d.Coordinator, Barrier: d.Barrier,
+		Members: d.Members, GroupId: idToPB(d.GroupID), TimeoutMs: d.TimeoutMs, Coordinator: d.Coordinator, Barrier: d.Barrier, FirstAutoId: d.FirstAutoID,
 	}
 }
 
@@ -66,7 +66,7 @@ func draftFromPB(p *metapb.Draft) *txn.Draft {
 	}
 	return &txn.Draft{
 		ID: p.Id, MadeFSM: p.MadeFsm, TableID: p.TableId, TableIndex: p.TableIndex,
-		Members: p.Members, GroupID: idFromPB(p.GroupId), TimeoutMs: p.TimeoutMs, Coordinator: p.Coordinator, Barrier: p.Barrier,
+		Members: p.Members, GroupID: idFromPB(p.GroupId), TimeoutMs: p.TimeoutMs, Coordinator: p.Coordinator, Barrier: p.Barrier, FirstAutoID: p.FirstAutoId,
 	}
 }
 

@@ -442,7 +442,14 @@ func (s *State) lifeLeft(g *txn.Txn) int64 {
 
 // ReserveIDs lets the leader give out a table's automatic ids through a value. Later
 // leaders start above it.
-type ReserveIDs struct{ TableID, Through int64 }
+type ReserveIDs struct {
+	TableID, Through int64
+	// Fence raises Table.AutoFence.
+	Fence int64
+}
+
+// FenceLevel is the feature level from which a table has an AutoFence.
+const FenceLevel = 8
 
 // apply leaves ModIndex alone, so that loads never make an ALTER fail.
 func (c *ReserveIDs) apply(s *State) (Result, error) {
@@ -452,6 +459,7 @@ func (c *ReserveIDs) apply(s *State) (Result, error) {
 	}
 	next := *t
 	next.AutoReserved = max(t.AutoReserved, c.Through)
+	next.AutoFence = max(t.AutoFence, c.Fence)
 	s.tables[t.ID] = &next
 	return Result{ID: t.ID}, nil
 }

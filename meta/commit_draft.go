@@ -26,6 +26,9 @@ func (s *State) commitDraft(c *CommitTxn) (Result, error) {
 	if table.ModIndex != d.TableIndex {
 		return Result{}, doriserr.New(doriserr.SchemaChanged, "table %s has changed since draft %d was written", table.Name, d.ID)
 	}
+	if err := txn.CheckFence(d.FirstAutoID, table.AutoFence); err != nil {
+		return Result{}, err
+	}
 	if c.Owner.BackendID == 0 || c.TwoPhase || len(c.Claim.Tokens) > 0 {
 		return Result{}, doriserr.New(doriserr.Internal, "BUG: draft %d has no owner, two phases or tokens", d.ID)
 	}

@@ -93,7 +93,7 @@ func (s *Sink) askForDraft(ctx context.Context, d *txn.Draft, w *Written, derive
 		Owner: s.owner(1), Partitions: w.Partitions, LoadedRows: w.Rows, Bytes: w.Bytes, WaitVisibleMs: wait.Milliseconds(), Partial: w.partial, Derived: derived,
 		Draft: &fepb.Draft{
 			Id: d.ID, MadeFsm: d.MadeFSM, TableId: d.TableID, TableIndex: d.TableIndex,
-			Members: d.Members, GroupId: d.GroupID[:], TimeoutMs: d.TimeoutMs, Coordinator: d.Coordinator, Barrier: d.Barrier,
+			Members: d.Members, GroupId: d.GroupID[:], TimeoutMs: d.TimeoutMs, Coordinator: d.Coordinator, Barrier: d.Barrier, FirstAutoId: d.FirstAutoID,
 		},
 	}
 	unanswered := false

@@ -120,7 +120,7 @@ func (s *Sink) Begin(ctx context.Context, r *fepb.BeginRequest) (Txn, error) {
 	}
 	return Txn{
 		ID: reply.TxnId, Label: reply.Label, OwnerEpoch: reply.OwnerEpoch, TableIndex: reply.TableIndex, TableEpoch: r.TableEpoch, BeginFSM: reply.BeginFsm,
-		Committed: reply.Committed, ForgottenBefore: reply.ForgottenBefore,
+		Committed: reply.Committed, ForgottenBefore: reply.ForgottenBefore, AutoFence: reply.AutoFence,
 	}, nil
 }
 

@@ -86,7 +86,7 @@ func (w *Writer) forward(ctx context.Context, g *GroupLoad) (ack groupcommit.Ack
 func forwardedItem(ctx context.Context, g *GroupLoad, encoded []byte) *bepb.LoadItem {
 	item := &bepb.LoadItem{
 		RequestId: g.RequestID[:], TableId: g.Table.ID, SchemaVersion: g.Table.SchemaVersion, Mode: int32(meta.SyncMode),
-		Rows: int64(g.Block.Rows()), Bytes: int64(g.Block.Bytes()), Block: encoded, Forwarded: true, Urgent: g.Urgent,
+		Rows: int64(g.Block.Rows()), Bytes: int64(g.Block.Bytes()), Block: encoded, Forwarded: true, Urgent: g.Urgent, FirstAutoId: g.firstAutoID,
 	}
 	for _, p := range g.Parts {
 		id := p.Token.RequestID()

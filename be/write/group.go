@@ -43,6 +43,9 @@ type GroupLoad struct {
 	// Admitted, unless it is nil, may be called once, when the group has a copy of the rows. The caller then owns
 	// Block again, and need not hold its memory until the commit.
 	Admitted func()
+
+	// firstAutoID is the first id that the rows of Block were given, or 0.
+	firstAutoID int64
 }
 
 // errMustWait says that a load cannot join its group at once.
@@ -118,9 +121,11 @@ func (w *Writer) commitInGroup(ctx context.Context, g *GroupLoad) (groupcommit.A
 		}
 	}
 	if g.Block != nil {
-		if err := w.checkAndNumber(ctx, g.Table, g.Block); err != nil {
+		ids, err := w.checkAndNumber(ctx, g.Table, g.Block)
+		if err != nil {
 			return groupcommit.Ack{}, err
 		}
+		g.firstAutoID = ids.First
 	}
 	if w.mayForward(g) {
 		if ack, handled, err := w.forward(ctx, g); handled {
@@ -144,7 +149,7 @@ func (w *Writer) commitInGroup(ctx context.Context, g *GroupLoad) (groupcommit.A
 
 // addToGroup gives a load to a group of t. If taken is false, no row was used, and the caller may try again.
 func (w *Writer) addToGroup(ctx context.Context, t *meta.Table, g *GroupLoad, beginBy int64) (ack groupcommit.Ack, taken bool, err error) {
-	load := &groupcommit.Load{Table: t, RequestID: g.RequestID, BeginBy: beginBy, Switched: g.Switched, Urgent: g.Urgent}
+	load := &groupcommit.Load{Table: t, RequestID: g.RequestID, BeginBy: beginBy, FirstAutoID: g.firstAutoID, Switched: g.Switched, Urgent: g.Urgent}
 	if g.Own != nil {
 		var used atomic.Bool
 		var token txn.Token // taken within the stream, which may not read the request's memory after its end
@@ -153,7 +158,7 @@ func (w *Writer) addToGroup(ctx context.Context, t *meta.Table, g *GroupLoad, be
 			used.Store(true)
 			rows, err := g.Own.Next(ctx)
 			if err == nil {
-				err = w.checkAndNumber(ctx, g.Table, rows)
+				_, err = w.checkAndNumber(ctx, g.Table, rows)
 			} else if errors.Is(err, io.EOF) {
 				token = g.Token.Final()
 			}
@@ -217,6 +222,9 @@ func (w *Writer) commitAlone(ctx context.Context, g *GroupLoad) (groupcommit.Ack
 		return groupcommit.Ack{}, err
 	}
 	out, err := w.drive(ctx, tx, commitOptions{wait: w.Sink.VisibleWait, repeatable: true}, func(error) (payload, error) {
+		if err := txn.CheckFence(g.firstAutoID, tx.AutoFence); err != nil {
+			return payload{}, err
+		}
 		written, err := w.Sink.Write(ctx, tx, w.withReplicas(ctx, g.Table, tx), g.Block, false)
 		return payload{written: written, token: g.Token.Final()}, err
 	})

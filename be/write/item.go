@@ -64,6 +64,7 @@ func (w *Writer) commitItem(ctx context.Context, t *meta.Table, item *bepb.LoadI
 		m = &member{
 			Member:  txn.Member{LoadedRows: uint32(item.Rows), FilteredRows: uint32(item.Filtered)},
 			encoded: item.Block, madeFSM: item.BeginBy - txn.DraftLifeMs, wait: w.visibleWait(item), partial: partialOf(item),
+			firstAutoID: item.FirstAutoId,
 		}
 	}
 	tx, out, err := w.shareOrBegin(ctx, t, itemBegin(t, item), m)
@@ -103,7 +104,7 @@ func (w *Writer) commitRows(ctx context.Context, tx sink.Txn, t *meta.Table, ite
 // prepareItem returns the table to write to, and the rows of an item as the replicas take them.
 func (w *Writer) prepareItem(ctx context.Context, tx sink.Txn, t *meta.Table, item *bepb.LoadItem) (*meta.Table, *block.Block, error) {
 	rows, err := decode(t, item.Block)
-	if err = cmp.Or(err, tx.Admits(item.BeginBy)); err == nil {
+	if err = cmp.Or(err, tx.Admits(item.BeginBy), txn.CheckFence(item.FirstAutoId, tx.AutoFence)); err == nil {
 		t, err = w.prepareTable(ctx, t, tx, item)
 	}
 	if err == nil {

@@ -139,7 +139,11 @@ func (r *Round) Admit(ctx context.Context, rows *block.Block) error {
 	if err := cmp.Or(r.w.admit(r.table, rows), checkRowsFit(r.table, rows)); err != nil {
 		return err
 	}
-	if _, err := r.w.ids.Fill(ctx, r.table, rows, false); err != nil {
+	fill := r.w.ids.Fill
+	if r.table.EnforcesKey() {
+		fill = r.w.ids.FillChecked
+	}
+	if _, err := fill(ctx, r.table, rows, false); err != nil {
 		return err
 	}
 	covered, err := r.w.Sink.Cover(ctx, r.table, 0, rows)

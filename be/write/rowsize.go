@@ -7,6 +7,7 @@ import (
 	"dorisgo/be/sink"
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/internal/autoid"
 	"dorisgo/meta"
 	"dorisgo/value"
 )
@@ -81,10 +82,9 @@ func (w *Writer) CheckRows(t *meta.Table, rows *block.Block) error {
 }
 
 // checkAndNumber refuses a block that has too large a row or is beyond its quota, or else fills its AUTO_INCREMENT column.
-func (w *Writer) checkAndNumber(ctx context.Context, t *meta.Table, rows *block.Block) error {
-	err := w.admit(t, rows)
-	if err == nil {
-		_, err = w.ids.Fill(ctx, t, rows, false)
+func (w *Writer) checkAndNumber(ctx context.Context, t *meta.Table, rows *block.Block) (autoid.IDs, error) {
+	if err := w.admit(t, rows); err != nil {
+		return autoid.IDs{}, err
 	}
-	return err
+	return w.ids.Fill(ctx, t, rows, false)
 }

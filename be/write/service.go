@@ -165,7 +165,7 @@ func groupLoadOf(t *meta.Table, item *bepb.LoadItem) *groupcommit.Load {
 	return &groupcommit.Load{
 		Table: t, Async: meta.CommitMode(item.Mode) == meta.AsyncMode, RequestID: [16]byte(item.RequestId),
 		Encoded: item.Block, Rows: int(item.Rows), Bytes: item.Bytes, Token: txn.TokenOf(item.Token), BeginBy: item.BeginBy,
-		Urgent: item.Urgent, Parts: parts,
+		Urgent: item.Urgent, Parts: parts, FirstAutoID: item.FirstAutoId,
 	}
 }
 

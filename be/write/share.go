@@ -110,6 +110,8 @@ type member struct {
 	place int
 	// madeFSM is a time of the FSM's clock before the load's request existed.
 	madeFSM int64
+	// firstAutoID is the first automatic id in the rows, or 0.
+	firstAutoID int64
 	// wait is how long the load would wait for VISIBLE.
 	wait time.Duration
 }
@@ -247,6 +249,7 @@ func (l *line) add(m *member) (_ *draft, first bool) {
 		l.waiting = append(l.waiting, d)
 	}
 	d.Members, d.MadeFSM, d.wait = d.Members.Append(m.Member), min(d.MadeFSM, m.madeFSM), min(d.wait, m.wait)
+	d.AddAutoID(m.firstAutoID)
 	if m.partial != nil {
 		d.updates = append(d.updates, m)
 	}

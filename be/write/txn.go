@@ -80,14 +80,20 @@ func (w *Writer) TxnCommit(ctx context.Context, n *TxnLoad) (TxnResult, error) {
 	if n.OnlyNew {
 		fill = w.ids.FillChecked
 	}
+	var firstID int64
 	blocks := &readAhead{rest: func(ctx context.Context) (*block.Block, error) {
 		b, err := n.Blocks.Next(ctx)
-		if err == nil {
-			_, err = fill(ctx, n.Table, b, false)
+		if err != nil {
+			return nil, err
 		}
+		ids, err := fill(ctx, n.Table, b, false)
+		firstID = cmp.Or(firstID, ids.First)
 		return b, err
 	}}
 	if n.OnlyNew {
+		if n.Table.AutoColumn() >= 0 {
+			blocks.fill(ctx, 1) // its ids may wait for other loads, which cannot commit under its lease
+		}
 		return w.commitNewKeys(ctx, n, blocks.next)
 	}
 	countFiltered := func() (int64, error) { return 0, nil }
@@ -95,6 +101,9 @@ func (w *Writer) TxnCommit(ctx context.Context, n *TxnLoad) (TxnResult, error) {
 		countFiltered = sync.OnceValues(n.Written)
 	}
 	m := w.memberOf(ctx, n, blocks, countFiltered)
+	if m != nil {
+		m.firstAutoID = firstID
+	}
 	if blocks.failure() != nil {
 		// A body that is late or broken ends ctx, and the load must still be recorded as aborted.
 		var cancel context.CancelFunc
@@ -112,6 +121,9 @@ func (w *Writer) TxnCommit(ctx context.Context, n *TxnLoad) (TxnResult, error) {
 	res := TxnResult{TxnID: tx.ID, BeginTime: time.Since(start)}
 	var writtenAt time.Time
 	out, err = w.drive(ctx, tx, commitOptions{wait: w.PublishWait, twoPhase: n.TwoPhase, failure: n.Job.Failure}, func(error) (p payload, err error) {
+		if err := txn.CheckFence(firstID, tx.AutoFence); err != nil {
+			return p, err
+		}
 		t := w.withReplicas(ctx, n.Table, tx)
 		p.written, err = w.Sink.WriteStream(ctx, tx, t, w.prepareRows(tx, t, n.Partial, w.Sink.VisibleWait, blocks.next))
 		if err == nil {

@@ -1,6 +1,7 @@
 package change
 
 import (
+	"context"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +29,8 @@ type Env struct {
 	FoundRows bool
 	// FirstID is the first automatic id in the rows of an INSERT, 0 for none. Explicit ones are lower.
 	FirstID int64
+	// AwaitIDs, if set, is autoid.Filler.Await.
+	AwaitIDs func(ctx context.Context, t *meta.Table, lowest, highest int64) error
 }
 
 // target is the table of a statement. It converts values as a strict INSERT does.

@@ -106,6 +106,8 @@ func (in *insertion) compute(ctx context.Context, o *outcome) error {
 			case !old.exists():
 				present[p.key] = in.live(p.appendTo(o.wrote))
 				counts.add(Counts{Affected: 1, FirstID: in.automaticID(p.row)})
+			case in.automaticID(p.row) != 0 && in.Columns[in.AutoColumn()].Key:
+				return in.duplicate(p.row) // another write has named the id, and its row is a different one
 			case in.on == Assign:
 				clashes = append(clashes, p)
 			case in.on == Refuse && in.live(p.row).exists():

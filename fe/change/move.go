@@ -11,6 +11,9 @@ import (
 	"dorisgo/sql/partition"
 )
 
+// automaticWait bounds awaitAutomatic.
+const automaticWait = 2 * time.Second
+
 // errKeyChanged ends a step that would move a row to another key, which the step has not read.
 var errKeyChanged = doriserr.New(doriserr.Analysis, "Only value columns of unique table could be updated: to change a key, DELETE the row and INSERT it in one transaction")
 
@@ -39,6 +42,9 @@ func (u *Update) move(ctx context.Context, from Reader, keys *keySet, saw, next 
 			"by which an earlier delete of the new key could win over the row. DELETE the row, and INSERT it with a higher sequence value", u.Name)
 	}
 	taken, err := u.claim(keys, next, u.SQL.Now)
+	if err == nil {
+		err = u.awaitAutomatic(ctx, saw, next)
+	}
 	if err == nil {
 		err = u.checkFree(ctx, from, keys.values.Slice(len(saw), len(keys.ids)))
 	}
@@ -73,6 +79,27 @@ func (t *table) claim(keys *keySet, rows []row, now time.Time) (map[int]bool, er
 		}
 	}
 	return taken, nil
+}
+
+// awaitAutomatic waits for the rows to which AUTO_INCREMENT may have given the new keys. It waits only briefly,
+// since those rows cannot be committed while the statement has a lease.
+func (u *Update) awaitAutomatic(ctx context.Context, saw, next []row) error {
+	at := u.AutoColumn()
+	if at < 0 || !u.Columns[at].Key || u.AwaitIDs == nil {
+		return nil
+	}
+	var ids []int64
+	for i, r := range next {
+		if !u.sameKey(saw[i], r) {
+			ids = append(ids, r.b.Col(at).Int64(r.i))
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, automaticWait)
+	defer cancel()
+	return u.AwaitIDs(ctx, u.Table, slices.Min(ids), slices.Max(ids))
 }
 
 // checkFree fails with error 1062 if one of the keys has a row.

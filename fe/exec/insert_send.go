@@ -17,6 +17,7 @@ func (in *inserter) handOver(ctx context.Context, p *insertPlan, st *statement, 
 	item := in.encodeItem(st.id, rows)
 	in.describeLoad(item, p, st)
 	item.Mode, item.Rows, item.Filtered = int32(mode), int64(rows.Rows()), int64(res.Filtered)
+	item.FirstAutoId = res.FirstID
 	if item.Partial != nil { // a partial update waits for earlier async rows
 		var end context.CancelFunc
 		ctx, end = w.UntilGone(ctx)

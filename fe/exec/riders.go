@@ -74,7 +74,7 @@ func (in *inserter) takeRiders(ctx context.Context, p *insertPlan, st *statement
 }
 
 // readRider decodes a statement into riders.rows. It returns false, and leaves the statement to its own turn, if the
-// statement is for another table, is more than plain rows, has an error, or needs more than room bytes.
+// statement is for another table, is more than plain rows, must look for its keys, has an error, or needs more than room bytes.
 func (in *inserter) readRider(ctx context.Context, next *rider, mode meta.CommitMode, room int) bool {
 	if len(next.SQL)+len(next.Args.Values) > room {
 		return false
@@ -89,6 +89,9 @@ func (in *inserter) readRider(ctx context.Context, next *rider, mode meta.Commit
 	}
 	p, err := in.plan(ctx, h, false)
 	if err != nil || p.table != table || in.checkOmitted(p) != nil {
+		return false
+	}
+	if _, looks := in.onDuplicate(p, &next.st); looks {
 		return false
 	}
 	next.res, err = in.decodeValues(p, &next.st, r.rows.empty(table), false)

@@ -158,6 +158,7 @@ func TestRiders(t *testing.T) {
 		"prepared hints": {[]string{"\x16INSERT INTO t VALUES (?, 'x')" + lax, "1", execution(3, tiny, "\x02"), execution(3, "", "\x03"), execution(1, tiny, "\x04")}, "1|2 3|4"},
 		"transaction":    {[]string{"BEGIN", "1", "2", "ROLLBACK"}, ""},
 		"ids":            {[]string{"INSERT INTO a (v) VALUES (0), (0)", "INSERT INTO a (v) VALUES (0)", "INSERT INTO a VALUES (7, 0)", "SELECT LAST_INSERT_ID()"}, "1 2 3 7"},
+		"primary key":    {[]string{"CREATE TABLE p (n BIGINT AUTO_INCREMENT PRIMARY KEY, v INT)", "INSERT INTO p (v) VALUES (0)", "INSERT INTO p (v) VALUES (0)", "INSERT INTO p VALUES (1, 0)"}, "1 2"},
 		"one a packet":   {[]string{"\x1b\x01\x00", "1", "2; 3", "4"}, "1|4"},
 		"small groups":   {[]string{"ALTER TABLE t SET ('group_commit_data_bytes' = '88')", "1", "2", "3"}, "1 2|3"},
 	} {

@@ -155,7 +155,7 @@ func (up *updater) changeEnv() change.Env {
 	return change.Env{
 		SQL: env, User: up.vars.User, FoundRows: up.countsMatched,
 		Engine: func() (*duck.DB, error) { return up.srv.formulas.open(up.srv) },
-		Warn:   up.user.WarnOnce,
+		Warn:   up.user.WarnOnce, AwaitIDs: up.srv.IDs.Await,
 	}
 }
 

@@ -49,6 +49,7 @@ func (s *Server) begun(t *txn.Txn) *fepb.BeginReply {
 	s.node.View(func(st *meta.State) {
 		if table := st.Table(t.TableID); table != nil {
 			reply.TableIndex = table.ModIndex
+			reply.AutoFence = table.AutoFence
 		}
 		reply.ForgottenBefore = st.ForgottenBefore()
 	})
@@ -120,6 +121,9 @@ func (s *Server) commitCommand(r *fepb.CommitRequest) *meta.CommitTxn {
 		}
 	}
 	s.node.View(func(st *meta.State) {
+		if c.Draft != nil && st.FeatureLevel() >= meta.FenceLevel {
+			c.Draft.FirstAutoID = r.Draft.FirstAutoId
+		}
 		if st.SmallCommits() {
 			c.Small, c.Next = small(r), requestID(r.Next)
 		}

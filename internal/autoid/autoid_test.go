@@ -62,8 +62,9 @@ func newWorld(t *testing.T, kind value.Kind) *world {
 		return r.ID
 	}
 	do(&meta.InitCluster{ClusterID: "c", MetaEpoch: 1})
+	do(&meta.RaiseFeatureLevel{Level: meta.FeatureLevel})
 	do(&meta.CreateDatabase{Name: "d"})
-	be := do(&meta.RegisterBackend{UUID: "b", Host: "b", HeartbeatPort: 1})
+	be := do(&meta.RegisterBackend{UUID: "b", Host: "b", HeartbeatPort: 1, FeatureLevel: meta.FeatureLevel})
 	w.table = w.state.Table(do(&meta.CreateTable{DB: "d", Table: &meta.Table{
 		Name: "t", Buckets: 1, Props: meta.Properties{ReplicationNum: 1}, AutoStart: 1,
 		Columns:    []meta.Column{{Name: "id", Type: value.Type{Kind: kind}, AutoIncrement: true}},
@@ -174,16 +175,21 @@ func TestAnExplicitIDWaitsForTheAutomaticRow(t *testing.T) {
 			b.Col(0).AppendInt64(id)
 			b.EndRow()
 			_, err := f.FillChecked(t.Context(), w.table, b, false)
-			if waited := time.Since(start).Truncate(time.Second); waited != wait || (err != nil) != (wait == takeTimeout) {
+			if waited := time.Since(start); waited != wait || (err != nil) != (wait == takeTimeout) {
 				t.Errorf("%s waits %v: %v", what, waited, err)
 			}
 		}
 		id := automatic()
 		expect("another id", id+1, 0)
-		expect("an id that was just given out", id, arrival)
+		expect("an id that was just given out", id, grace)
+		if fence := w.state.Table(w.table.ID).AutoFence; fence != id {
+			t.Errorf("the fence is at %d, want %d", fence, id)
+		}
 		expect("that id later", id, 0)
+		unfenced := automatic()
 		w.term++
-		expect("that id under a new leader", id, arrival)
+		expect("that id under a new leader", id, 0)
+		expect("an id that the old leader gave out last", unfenced, grace)
 
 		id = automatic()
 		_, err := frontend{w, w.term % 3}.Propose(t.Context(), &meta.BeginTxn{
@@ -194,5 +200,7 @@ func TestAnExplicitIDWaitsForTheAutomaticRow(t *testing.T) {
 			t.Fatal(err)
 		}
 		expect("an id that a long load may have", id, takeTimeout)
+		w.term++
+		expect("that id under a new leader", id, takeTimeout)
 	})
 }

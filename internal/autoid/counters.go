@@ -37,8 +37,7 @@ type counter struct {
 	// last is the highest id in use, as long as term lasts.
 	last int64
 	term uint64
-	// underWay are the automatic ids whose rows may not be committed yet, oldest first.
-	underWay []issue
+	fence
 }
 
 // Take skips the ids through r.Above and gives out the next r.Count. A repeated request
@@ -60,11 +59,12 @@ func (cs *Counters) Take(ctx context.Context, r *fepb.TakeIDsRequest) (*fepb.Tak
 	}
 	if c.term != term {
 		c.term, c.last = term, t.AutoReserved
-		began := cs.began(term) // an earlier leader may have given out any id until then
-		c.underWay = []issue{{first: 1, last: c.last, until: began}}
+		c.inherit(cs.Node, t, cs.began(term))
 	}
-	if r.Checked && c.contests(cs.Node, t.ID, r.Lowest, r.Above) {
-		return &fepb.TakeIDsReply{Contested: true}, nil
+	if r.Checked {
+		if contested, err := c.contests(ctx, cs.Node, t.ID, r.Lowest, r.Above); contested || err != nil {
+			return &fepb.TakeIDsReply{Contested: contested}, err
+		}
 	}
 	used, limit := max(c.last, r.Above, t.AutoStart-1), t.MaxAutoID()
 	if used > limit-r.Count {
@@ -81,8 +81,8 @@ func (cs *Counters) Take(ctx context.Context, r *fepb.TakeIDsRequest) (*fepb.Tak
 		return nil, doriserr.New(doriserr.NotLeader, "the leader changed while it gave out ids")
 	}
 	c.last = last
-	if r.Count > 0 && !r.Checked && t.Props.RefuseDuplicates {
-		c.note(cs.Node, t.ID, used+1, last)
+	if r.Count > 0 && !r.Checked {
+		c.issued = issue{last, time.Now()}
 	}
 	return &fepb.TakeIDsReply{Last: last}, nil
 }

@@ -80,6 +80,12 @@ func (f *Filler) fill(ctx context.Context, t *meta.Table, rows *block.Block, zer
 	return ids, nil
 }
 
+// Await is FillChecked for rows that bring all their ids, from lowest to highest.
+func (f *Filler) Await(ctx context.Context, t *meta.Table, lowest, highest int64) error {
+	_, err := f.take(ctx, &fepb.TakeIDsRequest{TableId: t.ID, Above: highest, Lowest: lowest, Checked: true})
+	return err
+}
+
 // Last is the highest id of a table that may be in use. It gives out none. Without an answer
 // from the leader it is the end of the range that t has reserved.
 func (f *Filler) Last(ctx context.Context, t *meta.Table) int64 {
@@ -95,8 +101,8 @@ func (f *Filler) take(ctx context.Context, r *fepb.TakeIDsRequest) (last int64, 
 	defer cancel()
 	reply, err := f.Take(ctx, r)
 	for err == nil && reply.Contested {
-		if slept := retry.Sleep(ctx, 100*time.Millisecond); !slept {
-			return 0, doriserr.New(doriserr.Timeout, "timeout: AUTO_INCREMENT has given ids from %d to %d to a load that has not ended: leave the ids out, or try again later", r.Lowest, r.Above)
+		if slept := retry.Sleep(ctx, 50*time.Millisecond); !slept {
+			return 0, doriserr.New(doriserr.Timeout, "timeout: AUTO_INCREMENT may have given ids from %d to %d to a load that has not ended: leave the ids out, or try again later", r.Lowest, r.Above)
 		}
 		reply, err = f.Take(ctx, r)
 	}

@@ -5,6 +5,7 @@ var tableMutations = []mutation{
 	{"automatic-ids: an explicit id raises the counter", "internal/autoid/filler.go", ` && r.Above <= passed.(int64)`, ` && passed != nil`, "internal/autoid", "TestAutomaticIDsExceedAllEarlierOnes"},
 	{"automatic-ids: a deposed leader gives out nothing", "internal/autoid/counters.go", `(ctx, false); err != nil {`, `(ctx, false); false {`, "internal/autoid", "TestAutomaticIDsExceedAllEarlierOnes"},
 	{"automatic-ids: each term starts above the bound", "internal/autoid/counters.go", `if c.term != term {`, `if c.term == 0 {`, "internal/autoid", "TestAutomaticIDsExceedAllEarlierOnes"},
+	{"automatic-ids: a fence keeps stalled rows out", "internal/autoid/fence.go", `level >= meta.FenceLevel`, `level == 0`, "test/sim", "TestAStalledWriteKeepsNoIDThatWasTaken"},
 	{"automatic-ids: the bound is in the log", "internal/autoid/counters.go", `if last > t.AutoReserved {`, `if false {`, "internal/autoid", "TestAutomaticIDsExceedAllEarlierOnes"},
 	{"light-changes: old rows keep their default", "sql/ddl/alter_build.go", `was.Name, was.Initial,`, `was.Name, nil,`, "sql/ddl", "TestDefinitions"},
 	{"light-changes: the newest columns, not the last", "storage/tablet/schema.go", `if rs.SchemaVersion >= newest.SchemaVersion {`, `if true {`, "test/testcluster", "TestSchemaChangeModel"},

@@ -41,6 +41,24 @@ type Draft struct {
 	// Barrier, unless it is 0, is one that all members had arrived before. Without it, a draft would
 	// find a new async group in its way whenever the table has steady writers.
 	Barrier int64
+	// FirstAutoID is the lowest automatic id in the rows, or 0.
+	FirstAutoID int64
+}
+
+// AddAutoID records the first automatic id of a load that joins the draft, unless that is 0.
+func (d *Draft) AddAutoID(first int64) {
+	if d.FirstAutoID == 0 || first != 0 && first < d.FirstAutoID {
+		d.FirstAutoID = first
+	}
+}
+
+// CheckFence refuses rows whose first automatic id, unless that is 0, is not above their table's fence.
+// The kind of the error makes a frontend number the rows of an INSERT again.
+func CheckFence(first, fence int64) error {
+	if first == 0 || first > fence {
+		return nil
+	}
+	return doriserr.New(doriserr.SchemaChanged, "the load was held up, and another write may have taken its AUTO_INCREMENT ids from %d on: it was not stored, so send it again", first)
 }
 
 // WrittenAs is the id by which replicas know the transaction.

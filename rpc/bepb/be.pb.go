@@ -117,7 +117,9 @@ type LoadItem struct {
 	// The group of a sync load is sealed early. From feature level 7 on.
 	Urgent bool `protobuf:"varint,16,opt,name=urgent,proto3" json:"urgent,omitempty"`
 	// The requests whose rows make up block, if any has a derived token. From feature level 8 on.
-	Parts         []*LoadPart `protobuf:"bytes,17,rep,name=parts,proto3" json:"parts,omitempty"`
+	Parts []*LoadPart `protobuf:"bytes,17,rep,name=parts,proto3" json:"parts,omitempty"`
+	// The first automatic id in the rows, or 0.
+	FirstAutoId   int64 `protobuf:"varint,18,opt,name=first_auto_id,json=firstAutoId,proto3" json:"first_auto_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -318,6 +320,13 @@ func (x *LoadItem) GetParts() []*LoadPart {
 		return x.Parts
 	}
 	return nil
+}
+
+func (x *LoadItem) GetFirstAutoId() int64 {
+	if x != nil {
+		return x.FirstAutoId
+	}
+	return 0
 }
 
 // groupcommit.Part. The token is in the form of a request id.
@@ -8280,7 +8289,7 @@ var File_bepb_be_proto protoreflect.FileDescriptor
 
 const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
-	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\x1a\x0fbepb/cold.proto\x1a\x10bepb/files.proto\x1a\x12bepb/routine.proto\"\xe2\x05\n" +
+	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\x1a\x0fbepb/cold.proto\x1a\x10bepb/files.proto\x1a\x12bepb/routine.proto\"\x86\x06\n" +
 	"\bLoadItem\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x19\n" +
@@ -8311,7 +8320,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x06shares\x18\x0e \x01(\bR\x06shares\x12\x1c\n" +
 	"\tforwarded\x18\x0f \x01(\bR\tforwarded\x12\x16\n" +
 	"\x06urgent\x18\x10 \x01(\bR\x06urgent\x12,\n" +
-	"\x05parts\x18\x11 \x03(\v2\x16.dorisgo.bepb.LoadPartR\x05parts\"4\n" +
+	"\x05parts\x18\x11 \x03(\v2\x16.dorisgo.bepb.LoadPartR\x05parts\x12\"\n" +
+	"\rfirst_auto_id\x18\x12 \x01(\x03R\vfirstAutoId\"4\n" +
 	"\bLoadPart\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\fR\x05token\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\"s\n" +

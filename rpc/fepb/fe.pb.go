@@ -3526,8 +3526,10 @@ type BeginReply struct {
 	Committed bool `protobuf:"varint,7,opt,name=committed,proto3" json:"committed,omitempty"`
 	// txn.Book.ForgottenBefore after the begin.
 	ForgottenBefore int64 `protobuf:"varint,8,opt,name=forgotten_before,json=forgottenBefore,proto3" json:"forgotten_before,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// meta.Table.AutoFence after the begin.
+	AutoFence     int64 `protobuf:"varint,9,opt,name=auto_fence,json=autoFence,proto3" json:"auto_fence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BeginReply) Reset() {
@@ -3612,6 +3614,13 @@ func (x *BeginReply) GetCommitted() bool {
 func (x *BeginReply) GetForgottenBefore() int64 {
 	if x != nil {
 		return x.ForgottenBefore
+	}
+	return 0
+}
+
+func (x *BeginReply) GetAutoFence() int64 {
+	if x != nil {
+		return x.AutoFence
 	}
 	return 0
 }
@@ -4194,6 +4203,7 @@ type Draft struct {
 	TimeoutMs     int64                  `protobuf:"varint,7,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	Coordinator   string                 `protobuf:"bytes,8,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
 	Barrier       int64                  `protobuf:"varint,9,opt,name=barrier,proto3" json:"barrier,omitempty"`
+	FirstAutoId   int64                  `protobuf:"varint,10,opt,name=first_auto_id,json=firstAutoId,proto3" json:"first_auto_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4287,6 +4297,13 @@ func (x *Draft) GetCoordinator() string {
 func (x *Draft) GetBarrier() int64 {
 	if x != nil {
 		return x.Barrier
+	}
+	return 0
+}
+
+func (x *Draft) GetFirstAutoId() int64 {
+	if x != nil {
+		return x.FirstAutoId
 	}
 	return 0
 }
@@ -8002,7 +8019,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x04read\x18\x03 \x01(\bR\x04read\"C\n" +
 	"\x04Base\x12!\n" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\x03R\aversion\"\x88\x02\n" +
+	"\aversion\x18\x02 \x01(\x03R\aversion\"\xa7\x02\n" +
 	"\n" +
 	"BeginReply\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12\x14\n" +
@@ -8014,7 +8031,9 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"tableIndex\x12\x1b\n" +
 	"\tbegin_fsm\x18\x06 \x01(\x03R\bbeginFsm\x12\x1c\n" +
 	"\tcommitted\x18\a \x01(\bR\tcommitted\x12)\n" +
-	"\x10forgotten_before\x18\b \x01(\x03R\x0fforgottenBefore\"`\n" +
+	"\x10forgotten_before\x18\b \x01(\x03R\x0fforgottenBefore\x12\x1d\n" +
+	"\n" +
+	"auto_fence\x18\t \x01(\x03R\tautoFence\"`\n" +
 	"\x13AwaitEarlierRequest\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12\x17\n" +
 	"\await_ms\x18\x02 \x01(\x03R\x06waitMs\x12\x19\n" +
@@ -8069,7 +8088,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\bprogress\x18\x11 \x01(\fR\bprogress\x12)\n" +
 	"\x05draft\x18\x12 \x01(\v2\x13.dorisgo.fepb.DraftR\x05draft\x12\x18\n" +
 	"\apartial\x18\x13 \x01(\bR\apartial\x12\x18\n" +
-	"\aderived\x18\x14 \x01(\fR\aderived\"\xfe\x01\n" +
+	"\aderived\x18\x14 \x01(\fR\aderived\"\xa2\x02\n" +
 	"\x05Draft\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x19\n" +
 	"\bmade_fsm\x18\x02 \x01(\x03R\amadeFsm\x12\x19\n" +
@@ -8081,7 +8100,9 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\n" +
 	"timeout_ms\x18\a \x01(\x03R\ttimeoutMs\x12 \n" +
 	"\vcoordinator\x18\b \x01(\tR\vcoordinator\x12\x18\n" +
-	"\abarrier\x18\t \x01(\x03R\abarrier\"\xe1\x01\n" +
+	"\abarrier\x18\t \x01(\x03R\abarrier\x12\"\n" +
+	"\rfirst_auto_id\x18\n" +
+	" \x01(\x03R\vfirstAutoId\"\xe1\x01\n" +
 	"\vCommitReply\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\x05R\x05state\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12/\n" +

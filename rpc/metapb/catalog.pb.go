@@ -1952,12 +1952,14 @@ type Table struct {
 	// Set for a view, which has no partitions.
 	View *View `protobuf:"bytes,18,opt,name=view,proto3" json:"view,omitempty"`
 	// Its materialized views.
-	Views         []*Table            `protobuf:"bytes,220,rep,name=views,proto3" json:"views,omitempty"`
-	IsHistory     bool                `protobuf:"varint,230,opt,name=is_history,json=isHistory,proto3" json:"is_history,omitempty"`
-	Mysql         bool                `protobuf:"varint,19,opt,name=mysql,proto3" json:"mysql,omitempty"`
-	Indexes       []*Index            `protobuf:"bytes,20,rep,name=indexes,proto3" json:"indexes,omitempty"`
-	AutoStart     int64               `protobuf:"varint,21,opt,name=auto_start,json=autoStart,proto3" json:"auto_start,omitempty"`
-	AutoReserved  int64               `protobuf:"varint,22,opt,name=auto_reserved,json=autoReserved,proto3" json:"auto_reserved,omitempty"`
+	Views        []*Table `protobuf:"bytes,220,rep,name=views,proto3" json:"views,omitempty"`
+	IsHistory    bool     `protobuf:"varint,230,opt,name=is_history,json=isHistory,proto3" json:"is_history,omitempty"`
+	Mysql        bool     `protobuf:"varint,19,opt,name=mysql,proto3" json:"mysql,omitempty"`
+	Indexes      []*Index `protobuf:"bytes,20,rep,name=indexes,proto3" json:"indexes,omitempty"`
+	AutoStart    int64    `protobuf:"varint,21,opt,name=auto_start,json=autoStart,proto3" json:"auto_start,omitempty"`
+	AutoReserved int64    `protobuf:"varint,22,opt,name=auto_reserved,json=autoReserved,proto3" json:"auto_reserved,omitempty"`
+	// From feature level 8 on.
+	AutoFence     int64               `protobuf:"varint,250,opt,name=auto_fence,json=autoFence,proto3" json:"auto_fence,omitempty"`
 	SchemaChanges []*SchemaChange     `protobuf:"bytes,23,rep,name=schema_changes,json=schemaChanges,proto3" json:"schema_changes,omitempty"`
 	IndexBuilds   []*IndexBuild       `protobuf:"bytes,180,rep,name=index_builds,json=indexBuilds,proto3" json:"index_builds,omitempty"`
 	Partitioning  *Partitioning       `protobuf:"bytes,100,opt,name=partitioning,proto3" json:"partitioning,omitempty"`
@@ -2162,6 +2164,13 @@ func (x *Table) GetAutoStart() int64 {
 func (x *Table) GetAutoReserved() int64 {
 	if x != nil {
 		return x.AutoReserved
+	}
+	return 0
+}
+
+func (x *Table) GetAutoFence() int64 {
+	if x != nil {
+		return x.AutoFence
 	}
 	return 0
 }
@@ -3984,7 +3993,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\brefilled\x18i \x01(\bR\brefilled\x12+\n" +
 	"\x11exemption_pending\x18j \x01(\bR\x10exemptionPending\x12#\n" +
 	"\rcounted_bytes\x18k \x01(\x03R\fcountedBytes\x12!\n" +
-	"\fexempt_bytes\x18l \x01(\x03R\vexemptBytes\"\x9f\v\n" +
+	"\fexempt_bytes\x18l \x01(\x03R\vexemptBytes\"\xbf\v\n" +
 	"\x05Table\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x13\n" +
 	"\x05db_id\x18\x02 \x01(\x03R\x04dbId\x12\x12\n" +
@@ -4014,7 +4023,9 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\aindexes\x18\x14 \x03(\v2\x15.dorisgo.metapb.IndexR\aindexes\x12\x1d\n" +
 	"\n" +
 	"auto_start\x18\x15 \x01(\x03R\tautoStart\x12#\n" +
-	"\rauto_reserved\x18\x16 \x01(\x03R\fautoReserved\x12C\n" +
+	"\rauto_reserved\x18\x16 \x01(\x03R\fautoReserved\x12\x1e\n" +
+	"\n" +
+	"auto_fence\x18\xfa\x01 \x01(\x03R\tautoFence\x12C\n" +
 	"\x0eschema_changes\x18\x17 \x03(\v2\x1c.dorisgo.metapb.SchemaChangeR\rschemaChanges\x12>\n" +
 	"\findex_builds\x18\xb4\x01 \x03(\v2\x1a.dorisgo.metapb.IndexBuildR\vindexBuilds\x12@\n" +
 	"\fpartitioning\x18d \x01(\v2\x1c.dorisgo.metapb.PartitioningR\fpartitioning\x12:\n" +

@@ -4173,9 +4173,11 @@ func (x *Rename) GetTo() string {
 }
 
 type ReserveIDs struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
-	Through       int64                  `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	TableId int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	Through int64                  `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
+	// From feature level 8 on.
+	Fence         int64 `protobuf:"varint,3,opt,name=fence,proto3" json:"fence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4220,6 +4222,13 @@ func (x *ReserveIDs) GetTableId() int64 {
 func (x *ReserveIDs) GetThrough() int64 {
 	if x != nil {
 		return x.Through
+	}
+	return 0
+}
+
+func (x *ReserveIDs) GetFence() int64 {
+	if x != nil {
+		return x.Fence
 	}
 	return 0
 }
@@ -6187,6 +6196,7 @@ type Draft struct {
 	Coordinator string `protobuf:"bytes,8,opt,name=coordinator,proto3" json:"coordinator,omitempty"`
 	// From feature level 8 on.
 	Barrier       int64 `protobuf:"varint,9,opt,name=barrier,proto3" json:"barrier,omitempty"`
+	FirstAutoId   int64 `protobuf:"varint,10,opt,name=first_auto_id,json=firstAutoId,proto3" json:"first_auto_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6280,6 +6290,13 @@ func (x *Draft) GetCoordinator() string {
 func (x *Draft) GetBarrier() int64 {
 	if x != nil {
 		return x.Barrier
+	}
+	return 0
+}
+
+func (x *Draft) GetFirstAutoId() int64 {
+	if x != nil {
+		return x.FirstAutoId
 	}
 	return 0
 }
@@ -7654,11 +7671,12 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x06Rename\x12\x0e\n" +
 	"\x02db\x18\x01 \x01(\tR\x02db\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x0e\n" +
-	"\x02to\x18\x03 \x01(\tR\x02to\"A\n" +
+	"\x02to\x18\x03 \x01(\tR\x02to\"W\n" +
 	"\n" +
 	"ReserveIDs\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x18\n" +
-	"\athrough\x18\x02 \x01(\x03R\athrough\",\n" +
+	"\athrough\x18\x02 \x01(\x03R\athrough\x12\x14\n" +
+	"\x05fence\x18\x03 \x01(\x03R\x05fence\",\n" +
 	"\x0fRaiseTableEpoch\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\"`\n" +
 	"\rTruncateTable\x12\x19\n" +
@@ -7822,7 +7840,7 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x05draft\x18\x10 \x01(\v2\x15.dorisgo.metapb.DraftR\x05draft\x12\x18\n" +
 	"\apartial\x18\x11 \x01(\bR\apartial\x12\x18\n" +
 	"\aderived\x18\x12 \x01(\fR\aderived\x12\x1b\n" +
-	"\tlogs_full\x18\x13 \x01(\bR\blogsFull\"\xfe\x01\n" +
+	"\tlogs_full\x18\x13 \x01(\bR\blogsFull\"\xa2\x02\n" +
 	"\x05Draft\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x19\n" +
 	"\bmade_fsm\x18\x02 \x01(\x03R\amadeFsm\x12\x19\n" +
@@ -7834,7 +7852,9 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
 	"timeout_ms\x18\a \x01(\x03R\ttimeoutMs\x12 \n" +
 	"\vcoordinator\x18\b \x01(\tR\vcoordinator\x12\x18\n" +
-	"\abarrier\x18\t \x01(\x03R\abarrier\"\\\n" +
+	"\abarrier\x18\t \x01(\x03R\abarrier\x12\"\n" +
+	"\rfirst_auto_id\x18\n" +
+	" \x01(\x03R\vfirstAutoId\"\\\n" +
 	"\x06Naming\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x14\n" +
