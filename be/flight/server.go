@@ -77,7 +77,7 @@ func New(cfg Config) *Server {
 		options = append(options, grpc.Creds(credentials.NewTLS(cfg.TLS)))
 	}
 	s := &Server{outside.NewServer(budget{semaphore.NewWeighted(maxArriving)}, maxTicket, options...)}
-	s.RegisterService(&pb.FlightService_ServiceDesc, &service{cfg: cfg, slots: share.New(scan.MaxSends)})
+	s.RegisterService(&pb.FlightService_ServiceDesc, &service{cfg: cfg, slots: share.NewLimit(scan.MaxSends)})
 	return s
 }
 
@@ -98,7 +98,7 @@ func (b budget) Give(n int) { b.bytes.Release(int64(n)) }
 type service struct {
 	flight.BaseFlightServer
 	cfg   Config
-	slots *share.Slots
+	slots *share.Queue
 }
 
 // Handshake lets everybody in. Drivers expect a token back and may use it in place of the

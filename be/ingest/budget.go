@@ -29,7 +29,7 @@ type Budget struct {
 	decoders *share.Queue
 	// spare, unless it is nil, has slots beyond Total for loads that find no room. The slots are shared among users, so
 	// that the stalled uploads of one user stop no other.
-	spare *share.Slots
+	spare *share.Queue
 }
 
 // Pool is an amount of memory from which loads take bytes.
@@ -87,9 +87,9 @@ type Share struct {
 	b    *Budget
 	mu   sync.Mutex
 	have holding
-	// user is whose load it is, and slot says that the share has one of the budget's spare slots.
-	user string
-	slot bool
+	// user is whose load it is, and leaveSlot is set while the share has one of the budget's spare slots.
+	user      string
+	leaveSlot func()
 }
 
 // holding records that a share has n bytes of one pool.
@@ -130,8 +130,8 @@ func (s *Share) Grow(ctx context.Context, n int64) error {
 	var spare sync.WaitGroup
 	if s.b.spare != nil && n <= spareShare {
 		spare.Go(func() {
-			if taken := s.b.spare.Take(waiting, s.user); taken {
-				s.setSlot(true)
+			if leave, err := s.b.spare.EnterAs(waiting, s.user); err == nil {
+				s.setSlot(leave)
 				cancel()
 			}
 		})
@@ -155,17 +155,17 @@ func (s *Share) TryGrow(n int64) bool { return s.covers(n) || s.change(n, (*Pool
 func (s *Share) covers(n int64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.slot && n <= spareShare
+	return s.leaveSlot != nil && n <= spareShare
 }
 
-// setSlot notes that the share has taken a spare slot, or gives the slot back if there is one.
-func (s *Share) setSlot(taken bool) {
+// setSlot gives back the share's spare slot if it has one, and notes the next one unless leave is nil.
+func (s *Share) setSlot(leave func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.slot && !taken {
-		s.b.spare.Give(s.user)
+	if s.leaveSlot != nil {
+		s.leaveSlot()
 	}
-	s.slot = taken
+	s.leaveSlot = leave
 }
 
 // change makes the share at least n bytes, and calls take for the missing bytes. A large share stays large.
@@ -214,5 +214,5 @@ func (s *Share) Shrink(n int64) {
 // Release gives back all bytes.
 func (s *Share) Release() {
 	s.Shrink(0)
-	s.setSlot(false)
+	s.setSlot(nil)
 }

@@ -70,7 +70,7 @@ type Pipeline struct {
 	Uploads        Pool
 
 	m       *metrics
-	running *share.Slots
+	running *share.Queue
 }
 
 // NewPipeline returns a pipeline. It has no goroutine of its own.
@@ -80,7 +80,7 @@ func NewPipeline(o Config) *Pipeline {
 	}
 	o.MaxOpenLoads = cmp.Or(o.MaxOpenLoads, 8192)
 	p := &Pipeline{Config: o, Memory: newBudget(cmp.Or(o.MemoryBytes, 512<<20), cmp.Or(o.MemoryWait, 10*time.Second))}
-	p.running, p.Memory.spare = share.New(int(o.MaxOpenLoads*4/3)), share.New(int(p.Memory.Total/8/spareShare))
+	p.running, p.Memory.spare = share.NewLimit(int(o.MaxOpenLoads*4/3)), share.NewLimit(int(p.Memory.Total/8/spareShare))
 	p.Bodies = newBudget(p.Memory.Total/2, p.Memory.wait)
 	p.Uploads.init(p.Memory.Total / 8)
 	p.m = newMetrics(o.Registerer, func() int64 { return p.Memory.Held() + p.Bodies.Held() + p.Uploads.Held() })

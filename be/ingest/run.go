@@ -32,10 +32,11 @@ func (p *Pipeline) Open(l *Load, r Request) {
 
 // Run stores the rows of src, within the load's timeout.
 func (l *Load) Run(ctx context.Context, src Source) error {
-	if admitted := l.p.running.TryTake(l.User.Name); !admitted {
+	leave, admitted := l.p.running.TryEnter(l.User.Name)
+	if !admitted {
 		return doriserr.New(doriserr.ExceededLimit, "too many open loads on this backend, try again later")
 	}
-	defer l.p.running.Give(l.User.Name)
+	defer leave()
 	ctx = share.WithUser(ctx, l.User.Name)
 	l.Timeout = cmp.Or(l.Timeout, l.Limits.Timeout)
 	timeout := l.Timeout // which stays the lifetime of a precommitted load

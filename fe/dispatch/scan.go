@@ -40,7 +40,7 @@ func (d *Dispatcher) Split(ctx context.Context, r *Query, apart bool) (plans []*
 
 // Relay sends a client the rows of a scan's ticket. Until the first of them, it turns to other
 // replicas after a failure that they may not have.
-func (d *Dispatcher) Relay(ctx context.Context, handle []byte, remoteHost string, slots *share.Slots, stream arrow.Stream) error {
+func (d *Dispatcher) Relay(ctx context.Context, handle []byte, remoteHost string, slots *share.Queue, stream arrow.Stream) error {
 	t, err := scan.Open(d.Self.ScanKeys(), handle, time.Now())
 	if err == nil {
 		err = d.Catalog.TryCatchUp(ctx)

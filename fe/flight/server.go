@@ -57,7 +57,7 @@ type Options struct {
 	// TLS, if set, lets clients encrypt. Sessions says whether they must.
 	TLS *tls.Config
 	// Relay sends the rows of a scan's ticket. RedirectPolicy is streamload_redirect_policy; nil is none.
-	Relay          func(ctx context.Context, ticket []byte, remoteHost string, slots *share.Slots, to flight.DataStreamWriter) error
+	Relay          func(ctx context.Context, ticket []byte, remoteHost string, slots *share.Queue, to flight.DataStreamWriter) error
 	RedirectPolicy func() string
 	// Show lists what a user sees of the catalog.
 	Show    *show.Server
@@ -76,7 +76,7 @@ type Server struct {
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 	sent   atomic.Int64
-	relays *share.Slots
+	relays *share.Queue
 
 	mu sync.Mutex
 	// sessions are by token, cursors by the handle in their ticket.
@@ -88,7 +88,7 @@ type Server struct {
 
 // New makes a server. Serve starts it, Stop ends it.
 func New(opt Options) *Server {
-	s := &Server{opt: opt, relays: share.New(scan.MaxSends), sessions: map[string]*session{}, cursors: map[string]*cursor{}, calls: map[string]int64{}}
+	s := &Server{opt: opt, relays: share.NewLimit(scan.MaxSends), sessions: map[string]*session{}, cursors: map[string]*cursor{}, calls: map[string]int64{}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	opt.Sessions.OnFull(s.endAbandoned)
 	s.grpc = outside.NewServer(opt.Sessions.Budget(), maxMessageBytes,

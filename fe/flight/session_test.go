@@ -261,7 +261,7 @@ func (s silent) Context() context.Context { return s.ctx }
 
 func TestKillEndsARelay(t *testing.T) {
 	withRig(t, func(r *rig) {
-		r.opt.Relay = func(ctx context.Context, _ []byte, _ string, _ *share.Slots, _ flight.DataStreamWriter) error {
+		r.opt.Relay = func(ctx context.Context, _ []byte, _ string, _ *share.Queue, _ flight.DataStreamWriter) error {
 			select {
 			case <-ctx.Done():
 				return ctx.Err()

@@ -48,13 +48,14 @@ func (s *Server) serveObject(w http.ResponseWriter, r *http.Request, user string
 	defer context.AfterFunc(s.stopped, cancel)()
 	wait, stop := context.WithTimeout(ctx, slotWait)
 	defer stop()
-	if !s.downloads.Take(wait, user) {
+	leave, err := s.downloads.EnterAs(wait, user)
+	if err != nil {
 		if ctx.Err() != nil {
 			return false, s.failure(ctx, p, ctx.Err())
 		}
 		return false, slowDown.because("User %q has no share left of the %d downloads that this node serves at a time. Try again, or read with fewer tasks.", user, maxDownloads)
 	}
-	defer s.downloads.Give(user)
+	defer leave()
 	o, err := s.o.Store.Open(ctx, p)
 	if err != nil {
 		return false, s.failure(ctx, p, err)

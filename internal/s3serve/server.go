@@ -60,7 +60,7 @@ type Options struct {
 type Server struct {
 	o Options
 	// downloads are shared among users.
-	downloads *share.Slots
+	downloads *share.Queue
 	stopped   context.Context //nolint:containedctx // ends stopGrace after Stop
 	stop      context.CancelFunc
 
@@ -69,7 +69,7 @@ type Server struct {
 
 // New makes a server.
 func New(o Options) *Server {
-	s := &Server{o: o, downloads: share.New(maxDownloads), requests: requests.CounterVec(), sentBytes: sentBytes.CounterVec()}
+	s := &Server{o: o, downloads: share.NewLimit(maxDownloads), requests: requests.CounterVec(), sentBytes: sentBytes.CounterVec()}
 	s.stopped, s.stop = context.WithCancel(context.Background())
 	s.requests.WithLabelValues(resultOK)
 	s.sentBytes.WithLabelValues()

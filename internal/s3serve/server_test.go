@@ -374,7 +374,7 @@ func TestSlowReaders(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := newRig()
-				r.downloads = share.New(1)
+				r.downloads = share.NewLimit(1)
 				server, transport := r.listen(t)
 				res, err := transport.RoundTrip(r.request("GET", large))
 				if err != nil {

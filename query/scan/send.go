@@ -23,12 +23,13 @@ const (
 
 // Send calls read to write the ticket's rows to a client, within the time that its query had.
 // Meanwhile its user holds one of the node's slots.
-func (t *Ticket) Send(ctx context.Context, slots *share.Slots, stream arrow.Stream, read func(context.Context, *arrow.Writer) error) error {
+func (t *Ticket) Send(ctx context.Context, slots *share.Queue, stream arrow.Stream, read func(context.Context, *arrow.Writer) error) error {
 	user := t.Query.User
-	if !slots.TryTake(user) {
+	leave, ok := slots.TryEnter(user)
+	if !ok {
 		return doriserr.New(doriserr.ExceededLimit, "user '%s' has no share left of the %d scans that this node serves at a time: try again later, or read fewer parts at once", user, MaxSends)
 	}
-	defer slots.Give(user)
+	defer leave()
 	deadline := time.UnixMilli(t.DeadlineMs)
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
@@ -58,7 +59,7 @@ func (t *Ticket) Send(ctx context.Context, slots *share.Slots, stream arrow.Stre
 // need its slot. gRPC has no such bound on a server, and the scan keeps its tablets pinned meanwhile.
 type bounded struct {
 	ctx    context.Context
-	slots  *share.Slots
+	slots  *share.Queue
 	user   string
 	stream arrow.Stream
 }

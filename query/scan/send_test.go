@@ -22,7 +22,7 @@ func (c client) Send(*arrow.Message) error {
 }
 
 // send sends a part without rows, whose query has an hour.
-func (c client) send(ctx context.Context, slots *share.Slots, user string) error {
+func (c client) send(ctx context.Context, slots *share.Queue, user string) error {
 	ticket := &Ticket{ScanTicket: &bepb.ScanTicket{Query: &bepb.QueryRequest{User: user}, DeadlineMs: time.Now().Add(time.Hour).UnixMilli()}}
 	return ticket.Send(ctx, slots, c, func(context.Context, *arrow.Writer) error { return nil })
 }
@@ -31,7 +31,7 @@ func TestStalledClientHasItsQuerysTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stalled, start := make(client), time.Now()
 		defer close(stalled)
-		if err := stalled.send(t.Context(), share.New(MaxSends), "ann"); !doriserr.Is(err, doriserr.Timeout) || time.Since(start) != time.Hour {
+		if err := stalled.send(t.Context(), share.NewLimit(MaxSends), "ann"); !doriserr.Is(err, doriserr.Timeout) || time.Since(start) != time.Hour {
 			t.Errorf("after %s: %v", time.Since(start), err)
 		}
 	})
@@ -40,7 +40,7 @@ func TestStalledClientHasItsQuerysTime(t *testing.T) {
 func TestStalledClientsGiveWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const annsShare = MaxSends * 3 / 4
-		slots, stalled, reading, ended := share.New(MaxSends), make(client), make(client), make(chan error, MaxSends)
+		slots, stalled, reading, ended := share.NewLimit(MaxSends), make(client), make(client), make(chan error, MaxSends)
 		defer close(stalled)
 		close(reading)
 		for range annsShare {
@@ -67,10 +67,11 @@ func TestStalledClientsGiveWay(t *testing.T) {
 
 func TestRefusalsOfALargerShareEndNoPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		slots, paused, ended := share.New(MaxSends), make(client), make(chan error, 1)
+		slots, paused, ended := share.NewLimit(MaxSends), make(client), make(chan error, 1)
 		go func() { ended <- paused.send(t.Context(), slots, "bob") }()
 		synctest.Wait()
-		for slots.TryTake("ann") {
+		for more := true; more; {
+			_, more = slots.TryEnter("ann")
 		}
 		time.Sleep(2 * maxStall)
 		close(paused)

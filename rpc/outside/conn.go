@@ -33,8 +33,8 @@ func (l listener) Accept() (net.Conn, error) {
 			return nil, err
 		}
 		host, _, _ := net.SplitHostPort(c.RemoteAddr().String()) // a pipe has none
-		if l.srv.conns.TryTake(host) {
-			return &conn{Conn: c, srv: l.srv, host: host, failed: make(chan struct{}), closed: make(chan struct{})}, nil
+		if leave, ok := l.srv.conns.TryEnter(host); ok {
+			return &conn{Conn: c, srv: l.srv, host: host, leave: leave, failed: make(chan struct{}), closed: make(chan struct{})}, nil
 		}
 		_ = c.Close() // nothing was written
 	}
@@ -47,6 +47,8 @@ type conn struct {
 	net.Conn
 	srv  *Server
 	host string
+	// leave gives back the connection's slot.
+	leave func()
 	// failed is closed once err is set. Nothing is read from then on.
 	failed  chan struct{}
 	closed  chan struct{}
@@ -81,7 +83,7 @@ func (c *conn) Read(p []byte) (int, error) {
 func (c *conn) Close() error {
 	c.closing.Do(func() {
 		close(c.closed)
-		c.srv.conns.Give(c.host)
+		c.leave()
 	})
 	return c.Conn.Close()
 }

@@ -41,12 +41,12 @@ type Server struct {
 	budget          Budget
 	maxMessageBytes int
 	// conns and calls are shared among the clients' hosts.
-	conns, calls *share.Slots
+	conns, calls *share.Queue
 }
 
 // NewServer makes a server. Interceptors among the options must be chained ones.
 func NewServer(budget Budget, maxMessageBytes int, options ...grpc.ServerOption) *Server {
-	s := &Server{budget: budget, maxMessageBytes: maxMessageBytes, conns: share.New(maxConns), calls: share.New(maxCalls)}
+	s := &Server{budget: budget, maxMessageBytes: maxMessageBytes, conns: share.NewLimit(maxConns), calls: share.NewLimit(maxCalls)}
 	s.Server = grpc.NewServer(append([]grpc.ServerOption{
 		grpc.StreamInterceptor(s.admit), grpc.WaitForHandlers(true), grpc.ConnectionTimeout(connectTimeout), grpc.WriteBufferSize(256 << 10),
 		grpc.MaxRecvMsgSize(maxMessageBytes), grpc.MaxHeaderListSize(maxHeaderBytes),
@@ -79,10 +79,11 @@ func (s *Server) RegisterService(desc *grpc.ServiceDesc, service any) {
 func (s *Server) admit(srv any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
 	from, _ := peer.FromContext(stream.Context())
 	c := from.LocalAddr.(localAddr).conn
-	if !s.calls.TryTake(c.host) {
+	leave, ok := s.calls.TryEnter(c.host)
+	if !ok {
 		return status.Errorf(codes.ResourceExhausted, "host %s has no share left of the %d calls that this node serves at a time: try again later", c.host, maxCalls)
 	}
-	defer s.calls.Give(c.host)
+	defer leave()
 	return handle(srv, call{stream, c})
 }
 

@@ -63,7 +63,7 @@ func withRig(t *testing.T, test func(*rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{t: t, l: bufconn.Listen(1 << 16)}
 		r.Server = NewServer(r, 4*megabyte)
-		r.conns, r.calls = share.New(4), share.New(4)
+		r.conns, r.calls = share.NewLimit(4), share.NewLimit(4)
 		r.RegisterService(&grpc.ServiceDesc{ServiceName: "test", Streams: []grpc.StreamDesc{echoDesc, busyDesc}}, nil)
 		go r.Serve(r.l)
 		defer r.Stop()
