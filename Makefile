@@ -127,11 +127,20 @@ CLUSTER_PACKAGES = be standalone test/testcluster
 # The rigs in test/ take longest, so they start first.
 UNIT_PACKAGES = $(filter-out $(addprefix dorisgo/,$(CLUSTER_PACKAGES) test/e2e),$(shell GOFLAGS='$(GOFLAGS)' go list ./test/... ./...))
 
-.PHONY: test-one test-unit test-cluster test-e2e sweeps faults contract
-## test: test-unit, test-cluster and test-e2e, with a sample of each sweep. Needs Go, a C++ compiler, curl and openssl.
-## SLOW_TESTS=1 adds the slow tests, as CI does.
+# Compiling and linking take most of a first run, so make test has few packages, and only one that links DuckDB.
+CORE_PACKAGES = $(addprefix dorisgo/,test/sqltest storage groupcommit groupcommit/wal groupcommit/witness raftfsm txnmgr meta meta/txn)
+CORE_E2E = ^Test(Manual|Demo)\b
+
+.PHONY: test-all test-one test-unit test-cluster test-e2e sweeps faults contract
+## test: the core packages, SQL, the manual's examples and a failover. Needs Go, a C++ compiler, curl and openssl.
 test: compiler
-	@$(TIMER_SLACK) $(MAKE) --no-print-directory --keep-going --jobs=1 test-unit test-cluster test-e2e
+	@$(TIMER_SLACK) $(MAKE) --no-print-directory --keep-going --jobs=1 test-unit test-e2e UNIT_PACKAGES='$(CORE_PACKAGES)' E2E_FLAGS="-run '$(CORE_E2E)'"
+
+## test-all: test, and then the rest of test-unit, test-cluster and test-e2e, with a sample of each sweep.
+## SLOW_TESTS=1 adds the slow tests, as CI does.
+test-all: test
+	@$(TIMER_SLACK) $(MAKE) --no-print-directory --keep-going --jobs=1 test-unit test-cluster test-e2e \
+	  UNIT_PACKAGES='$(filter-out $(CORE_PACKAGES),$(UNIT_PACKAGES))' E2E_FLAGS="-skip '$(CORE_E2E)'"
 
 ## test-one: the tests of package PKG that match TEST, in full: make test-one PKG=./meta TEST=TestRecordedLogs.
 test-one: compiler
@@ -148,7 +157,7 @@ test-cluster: compiler
 ## test-e2e: the tests of the real binary, except the slowest.
 # The static binary is slow to link, so without SLOW_TESTS the tests build a dynamic one.
 test-e2e: $(if $(SLOW_TESTS),build,compiler)
-	$(E2E_TEST) $(SHORT) $(if $(SLOW_TESTS),,-dorisgo=)
+	$(E2E_TEST) $(SHORT) $(E2E_FLAGS) $(if $(SLOW_TESTS),,-dorisgo=)
 
 ## sweeps: test-unit and test-cluster with all their tests, and every case of each sweep.
 sweeps:
@@ -168,7 +177,7 @@ RACY_PACKAGES = $$(for dir in $(filter-out ./internal/lint,$(UNIT_PACKAGES:doris
 RACE_TEST = $(GO_TEST) -race -timeout 2h
 
 .PHONY: race-unit race-cluster
-## race: race-unit and race-cluster, with the slow tests and the samples of make test.
+## race: race-unit and race-cluster, with the slow tests and the samples of make test-all.
 race:
 	@$(MAKE) --no-print-directory --keep-going --jobs=1 race-unit race-cluster SHORT=
 

@@ -1,6 +1,6 @@
 package lint
 
-// randomEnv lets random queries and the simulation search for longer than in make test. A search ends
+// randomEnv lets random queries and the simulation search for longer than in make test-all. A search ends
 // at its first failure, so the time only has to be enough on a busy machine.
 var randomEnv = []string{"RANDTEST_SEED=1", "RANDTEST_FOR=15m", "RANDTEST_MARIADB=", "SIM_FOR=15m"}
 

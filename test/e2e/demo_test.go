@@ -3,13 +3,10 @@ package e2e
 import (
 	"os/exec"
 	"testing"
-
-	"dorisgo/test/effort"
 )
 
 // TestDemo runs the script that make install-test also runs on the installed package.
 func TestDemo(t *testing.T) {
-	effort.Needs(t, effort.Broad)
 	t.Parallel()
 	must(t, readSources())
 	if out, err := exec.CommandContext(t.Context(), "../../packaging/test-demo", binary).CombinedOutput(); err != nil {

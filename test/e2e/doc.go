@@ -17,6 +17,6 @@
 // tests.
 //
 // Tests in which a cluster loses nodes under load need effort.Full, as does the sweep over
-// all damage to a node's files. `make faults` runs them, and `make test` does not.
+// all damage to a node's files. `make faults` runs them, and `make test-all` does not.
 // `make engines` runs those with the tag engines, and `make powercut` those with the tag powercut.
 package e2e

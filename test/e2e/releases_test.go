@@ -53,7 +53,7 @@ func TestReleasedData(t *testing.T) {
 		// The log is complete, so without the snapshot this build applies all of it.
 		for _, from := range []string{"snapshot", "log"} {
 			t.Run(filepath.Base(dir)+" from the "+from, func(t *testing.T) {
-				if from == "log" || i > 0 && i < len(dirs)-1 { // make test opens the first release and the last
+				if from == "log" || i > 0 && i < len(dirs)-1 { // make test-all opens the first release and the last
 					effort.Needs(t, effort.Broad)
 				}
 				t.Parallel()

@@ -12,7 +12,7 @@ type Level int
 
 const (
 	Least Level = iota // -short -race: the race step of CI
-	Usual              // -short: make test
+	Usual              // -short: make test and make test-all
 	Broad              // -short with SLOW_TESTS=1, or -race: the test step of CI, and make race
 	Full               // plain go test, and the release check
 )

@@ -11,7 +11,7 @@ import (
 // isNamedCase is false for a run of random faults.
 func (s settings) isNamedCase() bool { return s.seed == 0 }
 
-// economize fits a simulation to the level of effort. Of the named cases, make test has half and the least a sixth.
+// economize fits a simulation to the level of effort. Of the named cases, make test-all has half and the least a sixth.
 func economize(t *testing.T, s settings) {
 	t.Helper()
 	if s.isNamedCase() {
