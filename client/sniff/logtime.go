@@ -20,7 +20,8 @@ const (
 var (
 	lineTime = regexp.MustCompile(`\b(?:` + datePattern + `)(?:,? +| - |[T:_-])(\d\d?:[0-5]\d:[0-5]\d)(?:[.,:](\d+))?( ?[AP]M\b)?( (?:19|20)\d\d[]:])?` +
 		` ?(?:(Z|UTC|GMT)?([+-](?:0\d|1[0-4])):?([0-5]\d)\b|(Z|UTC|GMT)\b)?`)
-	unixTime    = regexp.MustCompile(`^\[?(1\d{9})(?:\.(\d+)|(\d{3}))?\b`)
+	timeOfDay   = regexp.MustCompile(`(?:^|[\s[(])(\d\d?:[0-5]\d:[0-5]\d)\b`)
+	unixTime    = regexp.MustCompile(`(?:^\[?|^\{.*"(?:time|ts)": ?)(1\d{9})(?:\.(\d+)|(\d{3}))?\b`)
 	compactTime = regexp.MustCompile(`^(\d\d|\d{4})(\d\d)(\d\d)[ T-](\d\d):?(\d\d):?(\d\d)`)
 )
 
@@ -30,6 +31,9 @@ type logClock struct {
 	// order is that of readDate. words is how many may stand before a time: a later time is a part of the message.
 	order string
 	words int
+	// day is the date of a log whose lines have only a time of day. found says that the lines have times at all.
+	day   string
+	found bool
 }
 
 // newLogClock chooses the order of dates that reads the most lines. unsure says that another reads as many, but differently.
@@ -38,30 +42,80 @@ func newLogClock(lines []string, order string, now time.Time) (c logClock, unsur
 	if order != "" {
 		orders = []string{order}
 	}
-	c = logClock{now: now, order: orders[0]}
-	var best []string
+	var clocks []logClock
 	for _, order := range orders {
+		clocks = append(clocks, logClock{now: now, order: order, words: stampWords, found: true})
+	}
+	clocks = append(clocks, logClock{now: now, order: "ymd", words: stampWords, found: true, day: now.Format(time.DateOnly)})
+	entries := entriesIn(lines)
+	var best []string
+	for _, clock := range clocks {
 		var times []string
 		var places []int
 		for _, line := range lines {
-			if at, words := (logClock{now, order, stampWords}).read(line); at != "" {
+			if at, words := clock.read(line); at != "" {
 				times, places = append(times, at), append(places, words)
 			}
 		}
-		unsure = len(times) <= len(best) && unsure || len(times) == len(best) && !slices.Equal(times, best)
-		if len(times) > len(best) {
-			slices.Sort(places)
-			best, c = times, logClock{now, order, places[(len(places)-1)/2]}
+		if len(times) == 0 {
+			continue
+		}
+		slices.Sort(places)
+		clock.words = places[(len(places)-1)/2]
+		if clock.words > 0 && 2*len(times) <= entries { // these are dates within messages
+			continue
+		}
+		unsure = len(times) <= len(best) && unsure || len(times) == len(best) && clock.day == "" && !slices.Equal(times, best)
+		if len(times) > len(best) || len(times) == len(best) && clock.words < c.words {
+			best, c = times, clock
 		}
 	}
 	return c, unsure
 }
 
+// entriesIn estimates how many of some lines begin an entry. Where lines have levels, those without may continue one.
+func entriesIn(lines []string) int {
+	heads := slices.DeleteFunc(slices.Clone(lines), traceLine.MatchString)
+	if n := count(heads, func(line string) bool { return levelOf(line, line) != "" }); n > 0 {
+		return max(n, len(heads)/2)
+	}
+	return len(heads)
+}
+
+// readAfter is read for a line that follows one of the time last. A time of day that is hours earlier has passed midnight.
+func (c logClock) readAfter(last, line string) string {
+	at, _ := c.read(line)
+	if c.day == "" || at == "" {
+		return at
+	}
+	day, _ := time.Parse(time.DateOnly, last[:len(time.DateOnly)]) //nolint:errcheck // read has made it
+	hour := func(at string) int { return atoi(at[len("2006-01-02 "):][:2]) }
+	switch ahead := hour(at) - hour(last); {
+	case ahead < -1:
+		day = day.AddDate(0, 0, 1)
+	case ahead == 23: // a line from before midnight that was written late
+		day = day.AddDate(0, 0, -1)
+	}
+	return day.Format(time.DateOnly) + at[len(time.DateOnly):]
+}
+
 // read spells a line's time as SQL does, or returns "". It also counts the words before the time.
 func (c logClock) read(line string) (at string, words int) {
+	if !c.found {
+		return "", 0
+	}
 	line = compactTime.ReplaceAllString(line, "$1-$2-$3 $4:$5:$6")
-	if m := unixTime.FindStringSubmatch(line); m != nil {
+	if m := unixTime.FindStringSubmatch(line); m != nil && c.day == "" {
 		return time.Unix(int64(atoi(m[1])), 0).UTC().Format(time.DateTime) + fractionOf(m[2]+m[3]) + "Z", 0
+	}
+	// Only a line's first time counts.
+	bare, dated := timeOfDay.FindStringSubmatchIndex(line), lineTime.FindStringIndex(line)
+	undated := bare != nil && (dated == nil || bare[2] < dated[0])
+	if undated != (c.day != "") {
+		return "", 0
+	}
+	if undated {
+		line = line[:bare[2]] + c.day + " " + line[bare[2]:]
 	}
 	m := lineTime.FindStringSubmatch(line)
 	if m == nil {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -23,7 +24,6 @@ const timeName = "time"
 
 var (
 	levelColumn = streamload.Column{Name: "level", Type: "VARCHAR(16)"}
-	lineLevel   = regexp.MustCompile(`\b` + levels + `\b|(?i:(?:\[(?:\w+:)?|\blevel"?[=:] ?"?)` + levels + `\b)`)
 	colorCode   = regexp.MustCompile(`\x1b\[[\d;]*m`)
 )
 
@@ -33,6 +33,8 @@ type timedLog struct {
 	clock logClock
 	// start is the time of the lines before the first one that has a time.
 	start string
+	// level is that of the entry that the first lines continue.
+	level string
 }
 
 // IsTimedLog reports whether the rows are the lines of a log, with their times.
@@ -52,7 +54,13 @@ func (f *File) takesTimedLines(t *table) bool {
 		return false
 	}
 	tabbed := !f.o.NewTable && !slices.ContainsFunc(f.firstLines(), func(line string) bool { return strings.Count(line, "\t") != len(t.sources)-1 })
-	return f.format() == linesFormat || !tabbed && f.takesLines(&table{fresh: true})
+	return f.format() == linesFormat || f.isUnixTimedJSON() || !tabbed && f.takesLines(&table{fresh: true})
+}
+
+// isUnixTimedJSON reports whether the file is a log like Pino's. As a table it would have no column of times.
+func (f *File) isUnixTimedJSON() bool {
+	lines := f.firstLines()
+	return len(lines) > 0 && !f.isDescribed() && logName.MatchString(filepath.Base(f.source.Name)) && lines[0][0] == '{' && unixTime.MatchString(lineStart(lines[0]))
 }
 
 func (f *File) layTimedLog(t *table) (text, error) {
@@ -97,6 +105,8 @@ func (l *timedLog) setClock(f *File) {
 	case l.start == "":
 		l.start = l.clock.now.Format(time.DateTime) + "Z"
 		l.rows.find("with the time of the load")
+	case l.clock.day != "":
+		l.rows.warn("the lines have a time of day but no date: the first is taken to be of %s", l.clock.day)
 	case unsure:
 		l.rows.warn("the first time is read as %s: if that is wrong, give --date-order", l.start)
 	}
@@ -112,21 +122,26 @@ func (l *timedLog) columns() []streamload.Column {
 	return []streamload.Column{{Name: timeName, Type: times.timeType()}, levelColumn, logColumn}
 }
 
-// walk gives a line without a time, such as one of a stack trace, the time of the line before.
+// walk gives a line without a time, such as one of a stack trace, the time and the level of the line before.
 func (l *timedLog) walk(r io.Reader, visit func(line int, values []item) bool) error {
-	at, fields := l.start, l.rows.fields
+	at, level, fields := l.start, l.level, l.rows.fields
 	return l.read(r, l.heads, func(r *record) bool {
 		if r.line <= l.heads || r.raw == "" {
 			return true
 		}
-		start, level := lineStart(r.raw), ""
-		own, _ := l.clock.read(start)
+		start := lineStart(r.raw)
+		own := l.clock.readAfter(at, start)
 		at = cmp.Or(own, at)
-		if m := lineLevel.FindStringSubmatch(start); m != nil {
-			level = strings.ToUpper(m[1] + m[2])
+		if own != "" || l.beginsEntry(start, r.raw) {
+			level = levelOf(start, r.raw)
 		}
 		return visit(r.line, []item{{field: fields[0], text: at}, {field: fields[1], text: level, null: level == ""}, {field: fields[2], text: r.raw}})
 	})
+}
+
+// beginsEntry reports whether a line without a time has a level of its own.
+func (l *timedLog) beginsEntry(start, line string) bool {
+	return leadingLevel.MatchString(start) || strings.HasPrefix(line, `{"`) && levelKey.MatchString(line) || !l.clock.found && !traceLine.MatchString(start)
 }
 
 // after is the rest of the log, which follows some lines.
@@ -135,6 +150,7 @@ func (l *timedLog) after(before []byte) *timedLog {
 	rest.heads = 0
 	_ = rest.walk(bytes.NewReader(before), func(_ int, values []item) bool { // the lines were read before
 		rest.start = strings.Clone(values[0].text)
+		rest.level = strings.Clone(values[1].text)
 		return true
 	})
 	return rest
