@@ -58,11 +58,14 @@ func TestShowStreamLoad(t *testing.T) {
 	}
 	mustFail(t, session("root"), "SHOW STREAM LOAD", "No database selected")
 	mustFail(t, session("nobody"), "SHOW STREAM LOAD FROM db", "Access denied for user 'nobody' to database 'db'")
-	// An alive BE that does not answer is named; a dead one has nothing to tell.
+	// An alive BE that does not answer is named; a dead one gets a warning.
 	w.silent = bes[1].ID
 	mustFail(t, run, "SHOW STREAM LOAD", "cannot list its Stream Loads")
 	w.do(t, &meta.SetBackendAlive{ID: bes[1].ID, BootEpoch: 1})
 	if got := must(t, run, "SHOW STREAM LOAD"); len(got.Rows) != 2 {
 		t.Errorf("%d loads of the backend that is left", len(got.Rows))
+	}
+	if got := joinColumn(must(t, run, "SHOW WARNINGS"), 2); !strings.Contains(got, "the loads that it took are missing") {
+		t.Errorf("the warnings are %q", got)
 	}
 }

@@ -3,6 +3,7 @@ package show
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -59,7 +60,8 @@ func showLoadWarnings(ctx context.Context, s *request, st *ddl.Show) (*Result, e
 		return nil, err
 	}
 	if len(found) == 0 || found[0].ErrorRows == "" {
-		return nil, doriserr.New(doriserr.Analysis, "no backend remembers a load with this ErrorURL that is your own, or into a table that you may load and read")
+		const unknown = "no backend remembers a load with this ErrorURL that is your own, or into a table that you may load and read"
+		return nil, doriserr.New(doriserr.Analysis, "%s", strings.Join(append([]string{unknown}, s.user.Warnings...), "; "))
 	}
 	r := &Result{Columns: []string{"JobId", "Label", "ErrorMsgDetail"}}
 	for line := range strings.Lines(found[0].ErrorRows) {
@@ -70,7 +72,7 @@ func showLoadWarnings(ctx context.Context, s *request, st *ddl.Show) (*Result, e
 
 // StreamLoads are finished loads into the tables that the user may load. They quote only rows that the user may see.
 func (s *Server) StreamLoads(ctx context.Context, user *access.User, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
-	all, err := s.streamLoads(ctx, q)
+	all, err := s.streamLoads(ctx, user, q)
 	for i, l := range all {
 		if !user.SeesRows(l.User, meta.Scope{DB: l.Db, Table: l.Table}) {
 			all[i] = withoutRows(l)
@@ -97,17 +99,24 @@ func withoutRows(l *bepb.StreamLoadRecord) *bepb.StreamLoadRecord {
 	return l
 }
 
-// streamLoads asks every BE that is alive, at the same time. A broken one that fails is left out, as a dead one is.
-func (s *Server) streamLoads(ctx context.Context, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
+// streamLoads asks every BE that is alive, at the same time. It warns of the dead ones, and of a broken one that fails.
+func (s *Server) streamLoads(ctx context.Context, user *access.User, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
 	ctx, cancel := context.WithTimeout(ctx, streamLoadTime)
 	defer cancel()
-	backends := s.Catalog.LiveBackends()
+	var backends []*meta.Backend
+	s.Catalog.View(func(st *meta.State) { backends = st.Backends() })
 	suspects := s.Cluster.Router.Pinged()
 	lists := make([][]*bepb.StreamLoadRecord, len(backends))
+	answered := make([]bool, len(backends))
 	g, ctx := errgroup.WithContext(ctx)
 	for i, b := range backends {
+		if !b.Alive {
+			continue
+		}
 		g.Go(func() (err error) {
-			if lists[i], err = s.Backends.StreamLoads(ctx, b, q); err != nil && !suspects.Broken(b.ID) {
+			lists[i], err = s.Backends.StreamLoads(ctx, b, q)
+			answered[i] = err == nil
+			if err != nil && !suspects.Broken(b.ID) {
 				return doriserr.New(doriserr.KindOf(err), "backend %d (%s) cannot list its Stream Loads: %s", b.ID, b.Host, whyNoList(err))
 			}
 			return nil
@@ -115,6 +124,11 @@ func (s *Server) streamLoads(ctx context.Context, q *bepb.StreamLoadsRequest) ([
 	}
 	if err := g.Wait(); err != nil {
 		return nil, err
+	}
+	for i, b := range backends {
+		if !answered[i] {
+			user.Warn(fmt.Sprintf("backend %d does not answer, so the loads that it took are missing here", b.ID))
+		}
 	}
 	all := slices.Concat(lists...)
 	slices.SortStableFunc(all, func(a, b *bepb.StreamLoadRecord) int {
