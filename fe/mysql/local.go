@@ -169,15 +169,16 @@ func (l *Local) Session() Session { return l.c.session }
 // Budget is the memory of all statements, for callers that hold results or texts beyond a command.
 func (s *Server) Budget() *Budget { return &s.budget }
 
-// Statements splits a script. Each statement is cut by the sql_mode that those before it left.
-func (l *Local) Statements(script string) iter.Seq[[]byte] {
-	return func(yield func([]byte) bool) {
+// Statements splits a script into statements and their offsets. Each is cut by the sql_mode that those before it left.
+func (l *Local) Statements(script string) iter.Seq2[[]byte, int] {
+	return func(yield func([]byte, int) bool) {
 		sql := uncomment([]byte(script), l.c.session.Status().NoBackslashEscapes)
+		whole := cap(sql) // each statement is a slice of it
 		for {
 			var stmt []byte
 			noBackslash := l.c.session.Status().NoBackslashEscapes
 			stmt, sql = nextStatement(sql, noBackslash)
-			if !yield(token.NormalizeUndoubted(stmt, noBackslash)) || sql == nil {
+			if !yield(token.NormalizeUndoubted(stmt, noBackslash), whole-cap(stmt)) || sql == nil {
 				return
 			}
 		}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"dorisgo/client/admin"
+	"dorisgo/meta"
+	"dorisgo/meta/priv"
 	"dorisgo/rpc/bepb"
 )
 
@@ -17,9 +19,10 @@ type feed struct {
 
 var feeds = map[string]feed{
 	"activity":     {time.Second, pollActivity},
+	"health":       {time.Second, pollHealth},
 	"statements":   {time.Second, pollStatements},
 	"slow":         {2 * time.Second, pollSlow},
-	"transactions": {time.Second, func(_ context.Context, v viewer) (any, error) { return first(100, v.openTxns()), nil }},
+	"transactions": {time.Second, pollTransactions},
 	"errors":       {2 * time.Second, pollErrors},
 	"cluster":      {5 * time.Second, func(ctx context.Context, v viewer) (any, error) { return admin.Look(ctx, v) }},
 	"jobs":         {2 * time.Second, func(ctx context.Context, v viewer) (any, error) { return admin.RoutineLoads(ctx, v) }},
@@ -66,17 +69,51 @@ func pollTables(ctx context.Context, v viewer) (any, error) {
 	return first(mostNames, slices.DeleteFunc(all, isView)), err
 }
 
+func pollTransactions(_ context.Context, v viewer) (any, error) {
+	l := first(100, v.openTxns())
+	l.Warnings = v.unlessLoadsAll("transactions")
+	return l, nil
+}
+
+// flawedLoads is complete from SinceMs on, when the last backend started.
+type flawedLoads struct {
+	list[*bepb.StreamLoadRecord]
+	SinceMs int64 `json:"since_ms"`
+}
+
 func pollErrors(ctx context.Context, v viewer) (any, error) {
+	v.user.NextStatement()
 	all, err := v.Show.StreamLoads(ctx, v.user, &bepb.StreamLoadsRequest{Flawed: true})
 	slices.Reverse(all)
-	return first(50, all), err
+	l := flawedLoads{list: first(50, all)}
+	l.Warnings = append(v.unlessLoadsAll("loads"), v.user.Warnings...)
+	for _, b := range v.Catalog.LiveBackends() {
+		l.SinceMs = max(l.SinceMs, b.LastStartMs)
+	}
+	return l, err
+}
+
+// unlessLoadsAll warns a user from whom a list may hide something.
+func (v viewer) unlessLoadsAll(what string) []string {
+	if v.user.Rights().Allow(priv.Load, meta.Scope{}) {
+		return nil
+	}
+	return []string{"You see only the " + what + " of tables on which you have LOAD_PRIV."}
+}
+
+// unlessSeesOthers is like unlessLoadsAll, for statements.
+func (v viewer) unlessSeesOthers() []string {
+	if v.user.Check("SHOW PROCESSLIST OF OTHERS", meta.Scope{}) == nil {
+		return nil
+	}
+	return []string{"You see only your own statements. Those of others need ADMIN_PRIV."}
 }
 
 func pollSlow(ctx context.Context, v viewer) (any, error) {
 	const most = 50
 	v.user.NextStatement()
 	l := first(most, v.Show.SlowQueries(ctx, v.user, most))
-	l.Warnings = v.user.Warnings
+	l.Warnings = append(v.unlessSeesOthers(), v.user.Warnings...)
 	return l, nil
 }
 
@@ -93,6 +130,6 @@ func pollStatements(ctx context.Context, v viewer) (any, error) {
 		}
 	}
 	l := first(100, all)
-	l.Warnings = v.user.Warnings
+	l.Warnings = append(v.unlessSeesOthers(), v.user.Warnings...)
 	return l, nil
 }

@@ -2,8 +2,10 @@ package page
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"regexp"
+	"strconv"
 	"sync"
 	"time"
 
@@ -11,6 +13,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/result"
+	"dorisgo/sql/token"
 	"dorisgo/value"
 )
 
@@ -25,9 +28,11 @@ type script struct {
 type outcome struct {
 	Code  uint16 `json:"code,omitempty"`
 	Error string `json:"error,omitempty"`
+	// Place says which of several statements has failed, and how many were skipped.
+	Place string `json:"place,omitempty"`
 
 	Columns []string `json:"columns,omitempty"`
-	// Kinds has "number", "date" or "text" for each column.
+	// Kinds has "number", "date", "boolean" or "text" for each column.
 	Kinds []string `json:"kinds,omitempty"`
 	// Rows have nil for NULL. Cut says that there were more.
 	Rows [][]*string `json:"rows,omitempty"`
@@ -54,7 +59,8 @@ var (
 	errRolledBack = doriserr.New(doriserr.TxnState, "the open transaction was rolled back: run BEGIN and COMMIT together")
 )
 
-var withoutPlan = regexp.MustCompile(`(?i)^\s*(USE|EXPLAIN)\s`)
+// position ends the text of a syntax error. It counts from the start of the statement.
+var position = regexp.MustCompile(`\(line (\d+), pos (\d+)\)$`)
 
 func (p *Page) sql(w http.ResponseWriter, r *http.Request, user string) error {
 	var q script
@@ -79,24 +85,53 @@ func (p *Page) sql(w http.ResponseWriter, r *http.Request, user string) error {
 
 // run runs the statements until one fails.
 func (q script) run(session *mysql.Local) (outcomes []outcome) {
-	size := 0
-	for stmt := range session.Statements(q.SQL) {
-		if size >= resultBytes || len(outcomes) == scriptStatements {
-			return append(outcomes, failure(errScriptCut))
+	size, skipped, failedAt := 0, 0, -1
+	for stmt, offset := range session.Statements(q.SQL) {
+		if failedAt >= 0 {
+			skipped++
+			continue
 		}
-		if q.Explain && !withoutPlan.Match(stmt) {
-			stmt = append([]byte("EXPLAIN "), stmt...)
+		rec, first := &recorder{}, (&token.Lexer{Src: stmt}).Next()
+		prefix := ""
+		if q.Explain && !first.IsWord(stmt, "USE") && !first.IsWord(stmt, "EXPLAIN") {
+			prefix = "EXPLAIN "
 		}
-		start, rec := time.Now(), &recorder{}
-		if err := session.Run(stmt, rec); err != nil && !errors.Is(err, errResultCut) {
+		start, err := time.Now(), error(errScriptCut)
+		if size < resultBytes && len(outcomes) < scriptStatements {
+			err = session.Run(append([]byte(prefix), stmt...), rec)
+		}
+		if err != nil && !errors.Is(err, errResultCut) {
 			rec.out = failure(err)
+			rec.out.Error = q.relocate(rec.out.Error, offset, len(prefix))
+			failedAt = offset + first.Pos
 		}
 		rec.out.Millis = time.Since(start).Seconds() * 1000
-		if outcomes, size = append(outcomes, rec.out), size+rec.size; rec.out.Error != "" {
-			break
+		outcomes = append(outcomes, rec.out)
+		size += rec.size
+	}
+	if n := len(outcomes); failedAt >= 0 && n+skipped > 1 {
+		line, _ := token.LineColumn([]byte(q.SQL), failedAt)
+		outcomes[n-1].Place = fmt.Sprintf("This is statement %d of %d, which begins in line %d.", n, n+skipped, line)
+		if skipped > 0 {
+			outcomes[n-1].Place += " The rest of the script was skipped."
 		}
 	}
 	return outcomes
+}
+
+// relocate makes a syntax error count from the start of the script. Its statement is at offset, and ran with a prefix of some bytes.
+func (q script) relocate(message string, offset, prefix int) string {
+	m := position.FindStringSubmatch(message)
+	if m == nil {
+		return message
+	}
+	line, _ := strconv.Atoi(m[1]) //nolint:errcheck // the pattern has only digits
+	pos, _ := strconv.Atoi(m[2])  //nolint:errcheck // likewise
+	firstLine, firstPos := token.LineColumn([]byte(q.SQL), offset)
+	if line == 1 {
+		pos += firstPos - prefix
+	}
+	return fmt.Sprintf("%s(line %d, pos %d)", message[:len(message)-len(m[0])], firstLine+line-1, pos)
 }
 
 func failure(err error) outcome {
@@ -121,6 +156,8 @@ func (r *recorder) Columns(cols []result.Column) error {
 			kind = "number"
 		case value.Date, value.DateTime:
 			kind = "date"
+		case value.Boolean:
+			kind = "boolean"
 		}
 		r.out.Columns, r.out.Kinds, r.size = append(r.out.Columns, c.Name), append(r.out.Kinds, kind), r.size+len(c.Name)+len(kind)
 	}

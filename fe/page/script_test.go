@@ -16,6 +16,7 @@ import (
 
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/result"
+	"dorisgo/sql/token"
 )
 
 // fakeSession is a mysql.Handler and its only session.
@@ -48,6 +49,8 @@ func (s *fakeSession) Query(ctx context.Context, sql []byte, w result.Writer) er
 		return result.WriteTexts(w, []string{"a", "b"}, fakeRows[string(sql)], 0)
 	case "BAD":
 		return errors.New("bad statement")
+	case "WRONG\n WORD", "A WRONG", "EXPLAIN A WRONG":
+		return token.SyntaxError(sql, token.Token{Kind: token.EOF, Pos: len(sql), End: len(sql)}, "more")
 	case "LEAVE":
 		s.leave()
 		<-ctx.Done()
@@ -70,6 +73,12 @@ func TestScripts(t *testing.T) {
 		{script{SQL: "BAD;BAD", Explain: true}, 2, "'11'"},
 		{script{SQL: "use d;BAD", Explain: true}, 2, "'5'"},
 		{script{SQL: "explain BAD", Explain: true}, 1, "'11'"},
+		{script{SQL: "/* a */ use d", Explain: true}, 1, "'13'"},
+		{script{SQL: "-- a\nuse`d`", Explain: true}, 1, "'11'"},
+		{script{SQL: "ONE;\n;-- a\n;\n\nBAD;ONE;ONE"}, 2, "statement 2 of 4, which begins in line 5. The rest of the script was skipped."},
+		{script{SQL: "ONE --a\n;\nWRONG\n WORD"}, 2, `(line 4, pos 5)","place":"This is statement 2 of 2, which begins in line 3."`},
+		{script{SQL: "\nONE; A WRONG"}, 2, "(line 2, pos 12)"},
+		{script{SQL: "\nONE; A WRONG", Explain: true}, 2, "(line 2, pos 12)"},
 		{script{SQL: "MANY;ONE"}, 2, `"cut":true`},
 		{script{SQL: "WIDE"}, 1, `"rows":[["x","y"]],"cut":true`},
 		{script{SQL: "WIDE;ONE;ONE"}, 2, "were not run"},

@@ -28,7 +28,9 @@ type browser struct {
 // another host fails the test.
 func open(t *testing.T, url string) *browser {
 	check(t, os.MkdirAll("screenshots", 0o755))
-	ctx, cancel := dp.NewExecAllocator(context.Background(), append(dp.DefaultExecAllocatorOptions[:], dp.NoSandbox, dp.DisableGPU, dp.StartTimeout(nodes.MaxWait))...)
+	// No authority that Chromium knows has signed the certificates of a test's servers.
+	options := append(dp.DefaultExecAllocatorOptions[:], dp.NoSandbox, dp.DisableGPU, dp.Flag("ignore-certificate-errors", true), dp.StartTimeout(nodes.MaxWait))
+	ctx, cancel := dp.NewExecAllocator(context.Background(), options...)
 	t.Cleanup(cancel)
 	ctx, cancel = dp.NewContext(ctx, dp.WithListener(func(event any) {
 		switch e := event.(type) {
@@ -85,7 +87,7 @@ func (b *browser) neverSee(text string) {
 	}
 }
 
-// keys types into an element. The test never uses the mouse: the keyboard has to do.
+// keys types into an element. The keyboard has to do for everything.
 func (b *browser) keys(selector, keys string, options ...dp.KeyOption) {
 	b.t.Helper()
 	// Chromium drops keys before the first paint. One expression asks for both, since the page may be reloading.

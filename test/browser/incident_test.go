@@ -54,6 +54,12 @@ func readInOrder(c *cluster, b *browser) {
 	b.numbered("[open]", 101, 390, 2)
 	b.choose("From all sources")
 	b.numbered("[open]", 101, 440, 1)
+	b.choose("Later lines")
+	b.numbered("[open]", 260, 440, 1)
+	b.choose("Earlier lines")
+	b.numbered("[open]", 460, 240, 1)
+	b.choose("Later lines")
+	b.see("There is no later line")
 	b.press("[data-do=close]")
 	c.exec("DROP TABLE shop.app")
 }
@@ -105,8 +111,8 @@ func dropLog(b *browser) {
 		fmt.Fprintf(&trace, "\tat frame %d\n", i)
 	}
 	for _, tt := range []struct{ name, head, want string }{
-		{"bare.log", "WARN slow\n", " 1 warning "},
-		{"hadoop.log", "2015-10-18 18:01:47,978 ERROR [main] down\n", " 1 error .* 2015-10-18 18:01:47.978 "},
+		{"bare.log", "WARN slow\n", " 5,001 warnings "},
+		{"hadoop.log", "2015-10-18 18:01:47,978 ERROR [main] down\n", " 5,001 errors .* 2015-10-18 18:01:47.978 "},
 	} {
 		b.drop(tt.name, tt.head+trace.String())
 		b.see("3 columns")
@@ -115,4 +121,21 @@ func dropLog(b *browser) {
 		b.found(" 5,001 lines .*" + tt.want)
 		b.numbered("#log-found", 200, 4999, -1)
 	}
+	// No bar leads to the oldest of these lines, since all have one time.
+	b.until("(scrollTo(0, document.body.scrollHeight), document.querySelector('[data-do=moreLines]').textContent !== 'More lines')")
+	b.choose("Show older lines instead")
+	b.found("main. down These are the lines 5,001 to 5,001")
+
+	b.drop("service.log", "09:00:01 [INF] token expired at 2026-12-01T10:00:00Z\n09:00:02 [ERR] charge failed\njava.lang.NullPointerException: WARNING\n\tat Pay.run\n")
+	b.see("a time of day but no date")
+	b.choose("Create table and load")
+	b.choose("Open in Logs")
+	b.found(" 4 lines .* 3 errors .* 09:00:02.* 09:00:01")
+	b.search("level:error NullPointerException", " 1 line ")
+
+	b.drop("pino.log", `{"level":30,"time":1445191307000,"msg":"up"}`+"\n"+`{"level":50,"time":1445191308000,"msg":"down"}`+"\n")
+	b.see("pino.log .* 3 columns")
+	b.choose("Create table and load")
+	b.choose("Open in Logs")
+	b.found(" 2 lines .* 1 error .* 2015-10-18")
 }

@@ -1,12 +1,36 @@
 package browsertest
 
 import (
+	"strconv"
+	"strings"
 	"testing"
+	"time"
 
 	dp "github.com/chromedp/chromedp"
 
 	"dorisgo/test/nodes"
 )
+
+// TestEndOfLogin cannot move the frontend's clock, so it moves the end of the ticket, which a frontend checks first.
+func TestEndOfLogin(t *testing.T) {
+	began := time.Now()
+	_, b := enter(t)
+	parts := strings.Split(run(b, dp.Evaluate[string]("JSON.parse(sessionStorage.session).ticket")), ".")
+	end, err := strconv.ParseInt(parts[1], 10, 64)
+	check(t, err)
+	if from := time.Unix(end, 0).Add(-12 * time.Hour); from.Before(began.Truncate(time.Second)) || from.After(time.Now()) {
+		t.Errorf("a login at %s ends at %s", began, time.Unix(end, 0))
+	}
+	b.view("sql")
+	b.keys("#editor", "SELECT 'my draft'")
+	b.until("sessionStorage.session = sessionStorage.session.replace('.%d.', '.%d.')", end, began.Unix()-1)
+	b.press("#run")
+	b.see("Your session has ended")
+	b.neverSee("my draft")
+	b.keys("#user", "root\r")
+	b.choose("Run")
+	b.see("1 row .* my draft")
+}
 
 // TestLogOutEndsEveryTab: a tab that the page opens gets a copy of its login, as a duplicated one does.
 func TestLogOutEndsEveryTab(t *testing.T) {

@@ -58,6 +58,7 @@ func TestPage(t *testing.T) {
 	b.view("tables")
 	check(t, c.follower.Process.Signal(os.Interrupt))
 	b.see("Offline.* The frontend does not answer")
+	b.until("trouble.querySelector('a')?.href === %q", c.leader.URL+"/#tables")
 	b.shoot("offline")
 }
 
@@ -111,7 +112,7 @@ func runQueries(c *cluster, b *browser) {
 	b.see("Plan .*refunds")
 	b.shoot("explain")
 	b.query("INSERT INTO refunds VALUES (5, 'Rome', 1);\nSELECT town FROM refunds")
-	b.see(`OK, 1 row affected.* Error \d+ Unknown column 'town'`)
+	b.see(`Error \d+ Unknown column 'town'.* statement 2 of 2.* OK, 1 row affected`)
 	b.shoot("query-error")
 
 	b.query("SELECT SLEEP(601)")
@@ -162,7 +163,7 @@ func importThroughObserver(b *browser) {
 	b.choose("Create table and load")
 	b.see("Loaded into the new table shop.visits .*Rows loaded 2")
 	b.choose("Draw a chart")
-	b.see("avg_seconds by page /shop 41 / 3")
+	b.see("seconds by page / 3 /shop 41")
 	b.shoot("bars")
 }
 
@@ -170,6 +171,8 @@ func importThroughObserver(b *browser) {
 func seeLess(c *cluster, b *browser, errorURL string) {
 	b.keys("#user", "ann\tsecret\r")
 	b.see("To see the nodes you need")
+	b.view("activity")
+	b.see("only your own statements.* only your own statements.* only the transactions of tables on which you have LOAD_PRIV")
 	run(b, dp.Reload())
 	for _, view := range []string{"overview", "tables", "logs", "activity", "errors", "import", "sql"} {
 		b.view(view)

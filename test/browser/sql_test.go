@@ -1,9 +1,11 @@
 package browsertest
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/chromedp/cdproto/input"
 	dp "github.com/chromedp/chromedp"
 )
 
@@ -15,6 +17,66 @@ func TestSQLView(t *testing.T) {
 	drawResults(b)
 	listTables(b)
 	recallStatements(b)
+}
+
+// click presses the mouse on an element, as the nth click of a series.
+func (b *browser) click(selector string, n int64) {
+	b.t.Helper()
+	at := run(b, dp.Evaluate[[]float64](fmt.Sprintf("(box => [box.x + 9, box.y + 9])(document.querySelector(%q).getBoundingClientRect())", selector)))
+	for _, step := range []input.DispatchMouseEventType{"mousePressed", "mouseReleased"} {
+		_, err := dp.Call(b.ctx, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: step, X: at[0], Y: at[1], Button: "left", ClickCount: n})
+		check(b.t, err)
+	}
+}
+
+func TestRunOnce(t *testing.T) {
+	c, b := enter(t)
+	c.exec("CREATE DATABASE d; CREATE TABLE d.t (id INT)")
+	b.view("sql")
+	// The page's clock moves only when the test says so. A request that has begun has disabled Run.
+	b.until("(window.time = 0, performance.now = () => time, true)")
+	idle := func() { b.until("run.ariaDisabled === 'false' && results.innerText.includes('1 row affected')") }
+	b.keys("#editor", "INSERT INTO d.t VALUES (1)")
+	b.click("#run", 1)
+	idle()
+	b.until("time += 250")
+	b.click("#run", 1)
+	idle()
+	b.keys("#editor", "\r", dp.KeyModifiers(dp.ModifierCtrl))
+	idle()
+	b.until("time += 5000")
+	b.click("#run", 2)
+	idle()
+	b.until("editor.dispatchEvent(new KeyboardEvent('keydown', {key: 'Enter', ctrlKey: true, repeat: true, bubbles: true})), true")
+	idle()
+	b.query("SELECT count(*) AS once FROM d.t")
+	b.see("once 1 ")
+
+	b.query("INSERT INTO d.t VALUES (1)")
+	idle()
+	b.query("SELECT count(*) AS again FROM d.t")
+	b.see("again 2 ")
+}
+
+func TestScriptErrors(t *testing.T) {
+	c, b := enter(t)
+	c.exec("CREATE DATABASE d; CREATE TABLE d.t (id INT)")
+	b.view("sql")
+	run(b, dp.EmulateViewport(1280, 800))
+	script := "-- the tables\nUSE d;\n" + strings.Repeat("SELECT * FROM t;\n", 20) + "SELECT id\nFROM t WHERE );\nSELECT 1;\nSELECT 2"
+	b.query(script)
+	b.see(`line 24, pos 13\) This is statement 22 of 24, which begins in line 23. The rest of the script was skipped`)
+	b.until("results.querySelector('[role=alert]').getBoundingClientRect().bottom < innerHeight")
+	b.shoot("script-error")
+	b.until("(editor.setSelectionRange(editor.value.indexOf('SELECT id'), 1e6), true)")
+	b.press("#run")
+	b.see(`line 24, pos 13\) This is statement 1 of 3`)
+
+	run(b, dp.Reload())
+	b.until("editor.value === %q && db.value === 'd'", script)
+	b.keys("#editor", "/* first */ USE d; SELECT * FROM t")
+	b.press("#explain")
+	b.see("OK, 0 rows affected .* Plan")
 }
 
 func downloadResults(b *browser) {
@@ -30,6 +92,8 @@ func downloadResults(b *browser) {
 		{"'Zoë'", `"Zoë"`, `"Zoë"`},
 		{"''", `""`, `""`},
 		{"NULL", "", "null"},
+		{"true", `"1"`, "true"},
+		{"1 > 2", `"0"`, "false"},
 		{"-5", "-5", "-5"},
 		{"-1.50", "-1.50", "-1.50"},
 		{"CAST(-0.25 AS DOUBLE)", "-0.25", "-0.25"},
@@ -89,11 +153,13 @@ func listTables(b *browser) {
 func recallStatements(b *browser) {
 	b.query("CREATE USER ann IDENTIFIED BY 'hush'")
 	b.see("OK, 0 rows")
+	b.query("SELECT 'Secretary', 'unidentified'")
+	b.see("1 row")
 	b.query("SELECT nothing FROM t")
 	b.see("Unknown column")
 	run(b, dp.Reload())
 	b.choose("History")
-	b.see("SELECT nothing FROM t failed .* ALTER TABLE t")
+	b.see("SELECT nothing FROM t failed .* 'Secretary'.* ALTER TABLE t")
 	b.neverSee("hush")
 	b.press("[data-do=recall]")
 	b.until("editor.value === 'SELECT nothing FROM t' && db.value === 'd'")

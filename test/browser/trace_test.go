@@ -49,7 +49,8 @@ func (c *cluster) export(db string, trace int, began time.Time, spans []span) {
 			more += fmt.Sprintf(`,"endTimeUnixNano":"%d"`, began.UnixNano()+int64(s.end*1e6))
 		}
 		if s.failure != "" {
-			more, level = more+fmt.Sprintf(`,"status":{"code":2,"message":%q},"events":[{"timeUnixNano":"%d","name":"exception"}]`, s.failure, start), "ERROR"
+			more, level = more+fmt.Sprintf(`,"status":{"code":2,"message":%q},"events":[{"timeUnixNano":"%d","name":"exception",`+
+				`"attributes":[{"key":"exception.stacktrace","value":{"stringValue":"Refused\n\tat C:\\new"}}]}]`, s.failure, start), "ERROR"
 		}
 		resource := fmt.Sprintf(`"resource":{"attributes":[{"key":"service.name","value":{"stringValue":%q}}]}`, s.service)
 		shared := fmt.Sprintf(`"traceId":%q,"spanId":"%016x","attributes":[{"key":"thread.id","value":{"intValue":"%d"}}]`, traceID(trace), s.id, s.id)
@@ -112,7 +113,7 @@ func TestTraceView(t *testing.T) {
 	b.see("was not found. otel.otel_traces: no spans.* other.otel_traces: no spans")
 
 	c.exec("CREATE USER ann; GRANT LOAD_PRIV ON otel.* TO ann; GRANT SELECT_PRIV ON other.* TO ann")
-	b.openTrace(traceID(1))
+	b.openTrace(strings.ToUpper(traceID(1)))
 	b.see("12 spans")
 	b.press("[data-do=logOut]")
 	b.keys("#user", "ann\r")
@@ -140,6 +141,7 @@ func walkSpans(b *browser) {
 	b.focused("POST /authorize", 10)
 	run(b, dp.KeyEvent("\r"))
 	b.see(`starts at 104 ms connection refused .* thread.id 7 .*"exception".* status_message connection refused`)
+	b.see(`"Refused at C:\\\\new"`)
 	b.shoot("span")
 	b.press("[data-do=close]")
 	b.focused("POST /authorize", 10)

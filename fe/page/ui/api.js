@@ -28,21 +28,28 @@ const hasEnded = () => session() && ended().includes(session().id);
 if (hasEnded()) sessionStorage.clear();
 for (const event of ['storage', 'pageshow', 'visibilitychange']) addEventListener(event, () => hasEnded() && logOut());
 
+export const noAnswer = 'The frontend does not answer.';
+
+// refusal is the frontend's reason, which is plain text. A load balancer has answers of its own.
+export const refusal = (status, type, text) =>
+  new Error(text && type?.startsWith('text/plain') && status !== 502 && status !== 504 ? text : `${noAnswer} A proxy gave the HTTP status ${status}.`);
+
 export async function call(path, body, signal) {
   const ticket = session()?.ticket;
   const reply = await fetch(`ui/${path}`, {
     method: body ? 'POST' : 'GET', body: body && JSON.stringify(body), signal,
     headers: ticket ? {Authorization: `Bearer ${ticket}`} : {},
-  }).catch(() => { throw new Error('The frontend does not answer.'); });
+  }).catch(() => { throw new Error(noAnswer); });
   if (reply.ok) return reply;
   const why = (await reply.text()).trim();
   if (reply.status === 401 && ticket) logOut(why);
-  throw new Error(why);
+  throw refusal(reply.status, reply.headers.get('Content-Type'), why);
 }
 
 // run sends {sql, db, explain}. It never fails: an error is the last outcome.
 export const run = (script, signal) =>
-  call('sql', script, signal).then(reply => reply.json()).catch(err => ({db: script.db, outcomes: [{error: err.message}]}));
+  call('sql', script, signal).then(reply => reply.json().catch(() => { throw new Error(noAnswer); }))
+    .catch(err => ({db: script.db, outcomes: [{error: err.message}]}));
 
 // A stream without an event for this long is dead, whatever TCP believes.
 const silenceMs = 20e3;

@@ -55,6 +55,9 @@ const clockSteps = [
   ...[1, 2, 3, 6, 12, 24, 2 * 24, 4 * 24, 7 * 24, 14 * 24].map(n => n * hour),
 ];
 
+/** @param {number} ms */
+export const stamp = ms => new Date(ms).toISOString().slice(0, 23).replace('T', ' ');
+
 /** @type {(at: number, parts: Intl.DateTimeFormatOptions) => string} */
 const date = (at, parts) => new Date(at).toLocaleString('en', {timeZone: 'UTC', ...parts});
 

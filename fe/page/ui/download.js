@@ -37,8 +37,9 @@ export function asJSON({columns, kinds, rows}) {
     for (let n = 2; keys.has(key); n++) key = `${name}_${n}`;
     keys.add(key);
   }
-  const objects = rows.map(row => [...keys].map((key, i) =>
-    `${JSON.stringify(key)}: ${kinds[i] === 'number' && number.test(row[i] ?? '') ? row[i] : JSON.stringify(row[i])}`));
+  /** @type {(cell: string | null, kind: string) => string | null} */
+  const valueOf = (cell, kind) => kind === 'number' && number.test(cell ?? '') ? cell : JSON.stringify(kind === 'boolean' && cell ? cell !== '0' : cell);
+  const objects = rows.map(row => [...keys].map((key, i) => `${JSON.stringify(key)}: ${valueOf(row[i], kinds[i])}`));
   return `[${objects.map(members => `\n  {${members.join(', ')}}`).join(',')}\n]\n`;
 }
 

@@ -71,6 +71,17 @@ function members(column, json) {
   return read([]);
 }
 
+/** @param {string} part of Kubernetes */
+const namesOf = part => [part, `${part}_name`, `${part}.name`, `${part}Name`, `kubernetes.${part}_name`, `kubernetes.${part}.name`, `k8s.${part}.name`, `k8s_${part}_name`, `kubernetes_${part}_name`];
+
+/** The usual names of the fields that say where a line comes from. */
+export const originNames = new Map([
+  ['service', ['service', 'service_name', 'service.name', 'serviceName', 'app', 'app_name', 'app-name', 'appname', 'application', '_SYSTEMD_UNIT']],
+  ['pod', namesOf('pod')],
+  ['container', namesOf('container')],
+  ['host', ['host', 'host_name', 'host.name', 'hostname', '_HOSTNAME', 'kubernetes.host']],
+]);
+
 /** @type {(field: Field, names: RegExp) => boolean} */
 const isNamed = (field, names) => !!field.value && !field.json && names.test(field.path.join('.') || field.column);
 
@@ -104,13 +115,14 @@ export const fieldList = (fields, db, buttons) => scroll('Values', h('dl.values'
 })));
 
 /**
- * indented lays out JSON. It does not parse it, which would round large numbers.
+ * indented lays out JSON, with the lines of its strings. It does not parse it, which would round large numbers.
  * @param {string} json
  */
 function indented(json) {
   let depth = 0;
   const line = () => depth > mostIndents ? '' : `\n${'  '.repeat(Math.max(depth, 0))}`;
   return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"?|\{\}|\[\]|[{}[\]]|[,:] ?/g, token => {
+    if (token[0] === '"') return token.replace(/\\./g, escape => ({'\\n': `${line()}  `, '\\t': '\t', '\\r': ''})[escape] ?? escape);
     if (token === '{' || token === '[') depth++;
     else if (token === '}' || token === ']') depth--;
     return {'{': `{${line()}`, '[': `[${line()}`, '}': `${line()}}`, ']': `${line()}]`, ',': `,${line()}`, ':': ': '}[token.trimEnd()] ?? token;

@@ -196,7 +196,8 @@ async function load(repeat) {
     answer.replaceChildren(signal.aborted ? trouble('Stopped. The rows may be loaded all the same: loading the file again adds none twice.') : explained(err));
   }
   setLoading(false);
-  answer.querySelector('button')?.focus();
+  // No button that loads gets the focus: a second Enter would press it.
+  /** @type {HTMLElement | null} */ (answer.querySelector('[data-do]'))?.focus();
   refresh();
 }
 

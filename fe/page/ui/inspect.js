@@ -2,16 +2,16 @@
 
 import {timeUnits} from './axes.js';
 import {meter} from './charts.js';
-import {empty, h, notice, scroll} from './dom.js';
+import {empty, h, scroll} from './dom.js';
 import {fieldList, legible, nameOf} from './fields.js';
 import * as filters from './filters.js';
 import {count, counted} from './format.js';
 import {list, originOf} from './lines.js';
-import {linesAbout} from './order.js';
+import {linesAbout, linesBeyond} from './order.js';
 import {button, dialog, part, plain} from './parts.js';
 import {ask} from './requests.js';
 import {failure} from './result.js';
-import {topQuery} from './search.js';
+import {mostListed, pageLines, topQuery} from './search.js';
 import {timeOf} from './series.js';
 
 /**
@@ -58,13 +58,31 @@ function surround(shown, line, foundBy, sameOrigin) {
   return later('Surrounding lines', scope.map(f => legible(f.value ?? '')).join(' · '), async signal => {
     const conditions = scope.map(f => filters.condition(source.columns, {field: nameOf(f), sign: '=', value: f.value ?? ''}));
     const range = {from: timeOf(line.at) - timeUnits.day, to: timeOf(line.at) + timeUnits.day + timeUnits.second};
-    const wider = {source: {...source, conditions}, range, typed: ''}, {lines, current, cut} = await linesAbout(wider, foundBy, line, signal);
+    const wider = {source: {...source, conditions}, range, typed: ''}, {lines, current} = await linesAbout(wider, foundBy, line, signal);
     current.finds = line.finds;
     openNeighbor = row => values(shown, lines[row], wider);
+    const listed = () => list(lines, {source, typed, beside: beside.filter(name => !scope.map(nameOf).includes(name)), action: 'logNeighbor', current});
+    const pane = scroll('Lines', listed()), answer = h('small', {role: 'status'});
+    let busy = false;
+    /** @param {boolean} newer */
+    async function extend(newer) {
+      if (busy) return;
+      busy = true;
+      try {
+        const known = lines[newer ? lines.length - 1 : 0], next = (await linesBeyond(wider, {wanted: pageLines, known, newer}, signal)).slice(0, pageLines);
+        answer.textContent = next.length ? '' : `There is no ${newer ? 'later' : 'earlier'} line within a day.`;
+        lines.splice(0, lines.length, ...newer ? [...lines, ...next].slice(-mostListed) : [...next.reverse(), ...lines].slice(0, mostListed));
+        pane.replaceChildren(listed());
+        pane.querySelector(`[data-row="${lines.indexOf(known)}"]`)?.scrollIntoView({block: newer ? 'start' : 'end'});
+      } catch (err) {
+        answer.textContent = plain(err);
+      }
+      busy = false;
+    }
     return [
-      origin.length > 0 && h('div.actions', button('.small', sameOrigin ? 'From all sources' : 'From this source only', () => surround(shown, line, foundBy, !sameOrigin))),
-      cut && notice('warn', 'Some lines are too long for this page, so fewer are shown.'),
-      scroll('Lines', list(lines, {source, typed, beside: scope.length ? beside.filter(name => !scope.map(nameOf).includes(name)) : beside, action: 'logNeighbor', current})),
+      h('div.actions', button('.small', 'Earlier lines', () => extend(false)), button('.small', 'Later lines', () => extend(true)),
+        origin.length > 0 && button('.small', sameOrigin ? 'From all sources' : 'From this source only', () => surround(shown, line, foundBy, !sameOrigin)), answer),
+      pane,
     ];
   });
 }

@@ -1,30 +1,57 @@
 // The level of a log line, and the histogram of lines by level.
 
-import {timeMarks} from './axes.js';
+import {stamp, timeMarks} from './axes.js';
 import {h} from './dom.js';
-import {uncolored} from './fields.js';
-import {count, counted} from './format.js';
-import {stamp} from './search.js';
+import {escapeCodes, uncolored} from './fields.js';
+import {valueOf} from './filters.js';
+import {count, counted, sqlText} from './format.js';
 
-/** The usual names of the field with a line's level. */
-export const levelNames = ['level', 'log.level', 'severity_text', 'severity', 'severity_number', 'status_code'];
+/**
+ * @typedef {import('./locate.js').Place} Place
+ * @typedef {import('./search.js').Source} Source
+ */
 
-// OpenTelemetry has four numbers for each level.
-const numbered = ['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR', 'FATAL'];
+/** The usual names of the field with a line's level. Of several, the first that has a known level counts. */
+export const levelNames = ['level', 'log.level', 'severity_text', 'severity', 'severity_number', 'status_code', 'Level', 'LEVEL', 'Severity'];
+
+// OpenTelemetry has four numbers for each level, and Pino has one.
+const numbered = ['TRACE', 'DEBUG', 'INFO', 'WARN', 'ERROR', 'FATAL'], tens = numbered.map((_, i) => `${i + 1}0`);
 const kinds = [
   {tone: 'bad', noun: 'error', levels: /^(err|fatal|crit|emerg|alert|panic|severe)/i},
   {tone: 'warn', noun: 'warning', levels: /^warn/i},
-  {tone: '', noun: 'other', levels: /^/},
+  {tone: '', noun: 'other', levels: /^(info|debug|trace|notice)/i},
 ];
 
-/** @param {{name: string, value: string | null}[]} fields those of a line that have one of the levelNames, in that order */
-export function levelOf(fields) {
-  const texts = fields.flatMap(({name, value}) => {
-    if (name === 'severity_number') return numbered[Math.ceil(Number(value) / 4) - 1] ?? [];
-    return (name === 'status_code' ? value?.match(/error/i)?.[0] : uncolored(value ?? '')) || [];
-  });
-  const kind = kinds.find(({levels}) => texts.some(text => levels.test(text)));
-  return {text: texts[0] ?? '', tone: kind?.tone ?? ''};
+/** @type {(name: string, value: string) => string | undefined} */
+function levelText(name, value) {
+  if (name === 'severity_number') return numbered[Math.ceil(Number(value) / 4) - 1];
+  if (name === 'status_code') return /error/i.test(value) ? 'ERROR' : undefined;
+  return numbered[tens.indexOf(value)] ?? uncolored(value);
+}
+
+/**
+ * levelSQL is levelText in SQL.
+ * @type {(name: string, value: string) => string}
+ */
+export function levelSQL(name, value) {
+  if (name === 'severity_number') return `elt((TRY_CAST(${value} AS INT) + 3) DIV 4, ${numbered.map(sqlText)})`;
+  if (name === 'status_code') return `if(${value} REGEXP '(?i)error', 'ERROR', NULL)`;
+  return `coalesce(elt(field(${value}, ${tens.map(sqlText)}), ${numbered.map(sqlText)}), regexp_replace(${value}, ${sqlText(escapeCodes)}, ''))`;
+}
+
+/** @type {(places: Place[], line: import('./lines.js').Line) => {text: string, tone?: string}} */
+export function levelOf(places, {values}) {
+  const texts = places.flatMap(({name, field}) => levelText(name, values.get(field) ?? '') || []);
+  return {text: texts[0] ?? '', tone: texts.flatMap(text => kinds.find(({levels}) => levels.test(text)) ?? [])[0]?.tone};
+}
+
+/**
+ * toneSQL gives the tone of levelOf, from values that a query has grouped by and named v0, v1 and so on.
+ * @type {(source: Source, places: Place[]) => {values: string[], tone: string}}
+ */
+export function toneSQL({columns}, places) {
+  const cases = places.flatMap(({name}, i) => kinds.map(({tone, levels}) => `WHEN ${levelSQL(name, `v${i}`)} REGEXP '(?i)${levels.source}' THEN '${tone}'`));
+  return {values: places.map(({field}) => `CAST(${valueOf(columns, field)} AS STRING)`), tone: cases.length ? `CASE ${cases.join(' ')} END` : 'NULL'};
 }
 
 /** @typedef {{bar: number, tone: string, lines: number}} Count */

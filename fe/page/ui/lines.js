@@ -1,9 +1,9 @@
 // The list of log lines, and the fields that are shown beside each.
 
 import {h, patch, tag} from './dom.js';
-import {fieldNamed, fieldsOf, legible, nameOf, traceLink, traceNames, valueNamed} from './fields.js';
+import {fieldNamed, fieldsOf, legible, nameOf, originNames, traceLink, traceNames, valueNamed} from './fields.js';
 import {elapsed} from './format.js';
-import {levelNames, levelOf} from './levels.js';
+import {levelOf} from './levels.js';
 import {part} from './parts.js';
 import {marked} from './words.js';
 
@@ -23,13 +23,9 @@ import {marked} from './words.js';
  */
 
 const mostWidth = 32, mostOffers = 200;
-// The usual names of a line's service, pod and container.
-const origins = [
-  /^(service([._]?name)?|app(lication|[-_]?name)?|_systemd_unit)$/i,
-  /^((kubernetes|k8s)[._])?pod([._]?name)?$/i,
-  /^((kubernetes|k8s)[._])?container([._]?name)?$/i,
-];
-const hostNames = /^_?host([._]?name)?$/i;
+const origins = [...originNames.values()].map(names => new RegExp(`^(${names.join('|')})$`, 'i'));
+// The host is not among the fields that are shown at first.
+const shownOrigins = origins.slice(0, -1);
 
 /**
  * momentOf is a line's time for comparisons. A local time that the clocks have skipped has no instant.
@@ -54,22 +50,14 @@ export function linesOf(source, {rows = []}, offset) {
   });
 }
 
-/** @param {Field[]} fields */
-export const levelFields = fields => fields
-  .flatMap(f => {
-    const name = (f.path.join('.') || f.column).toLowerCase();
-    return levelNames.includes(name) && !f.json ? {name, field: nameOf(f), value: f.value} : [];
-  })
-  .sort((a, b) => levelNames.indexOf(a.name) - levelNames.indexOf(b.name));
-
 /** @type {(line: Line, names?: RegExp[]) => Field[]} */
-export const originOf = (line, names = [...origins, hostNames]) => names.flatMap(name => fieldNamed(line.fields, name) ?? []);
+export const originOf = (line, names = origins) => names.flatMap(name => fieldNamed(line.fields, name) ?? []);
 
 /**
  * usualFields are shown until the user chooses others.
  * @param {Line[]} lines
  */
-export const usualFields = lines => [...new Set(origins.flatMap(name => lines.flatMap(line => originOf(line, [name]).map(nameOf))))].slice(0, origins.length);
+export const usualFields = lines => [...new Set(shownOrigins.flatMap(name => lines.flatMap(line => originOf(line, [name]).map(nameOf))))].slice(0, shownOrigins.length);
 
 /**
  * fitted keeps the end of a long value, where the names of pods differ.
@@ -90,11 +78,11 @@ export function list(lines, {source, typed, beside, action, current}) {
   return h('div.log', lines.map((line, i) => {
     const named = (/** @type {RegExp} */ names) => valueNamed(line.fields, names);
     const trace = named(traceNames), span = named(/^span_name$/), micros = span && named(/^duration$/);
-    const level = levelOf(levelFields(line.fields));
+    const level = levelOf(source.levels, line);
     return h('div', {'aria-current': line === current}, h('button', {'data-do': action, 'data-row': i},
       h('time', line.time.match(/^.{10}[ \d:.]{0,13}/)?.[0]),
       beside.map((name, j) => widths[j] > 0 && h('b', {title: `${name}: ${legible(line.values.get(name) ?? '').slice(0, 200)}`}, fitted(line.values.get(name)).padEnd(widths[j]))),
-      h('code', level.text && tag(level.tone, legible(level.text)), span && legible(span) !== line.text && `${legible(span)} `,
+      h('code', level.text && tag(level.tone ?? '', legible(level.text)), span && legible(span) !== line.text && `${legible(span)} `,
         marked(line, typed, source), micros && h('small', ` ${elapsed(Number(micros) / 1e3)}`))),
     trace && /[^0]/.test(trace) && traceLink(trace, 'Trace', source.db));
   }));

@@ -1,10 +1,14 @@
 // Finds the fields that a bare name such as log.level stands for.
 
-import {nameOf} from './fields.js';
+import {isDocument, nameOf, originNames} from './fields.js';
 import {valueOf} from './filters.js';
+import {levelNames} from './levels.js';
 import {ask} from './requests.js';
 import {presenceQuery} from './search.js';
 
+/** @typedef {{name: string, field: string, nested?: boolean}} Place a field for a name, and whether it holds arrays or objects */
+
+const usualNames = new Map([...originNames, ['level', levelNames]]);
 const mostDepth = 4;
 
 /**
@@ -15,22 +19,25 @@ const pathsOf = (name, depth = mostDepth) => [[name], ...[...name.matchAll(/\./g
   pathsOf(name.slice(index + 1), depth - 1).map(rest => [name.slice(0, index), ...rest]))];
 
 /**
- * locate gives the columns with some names, or else the attributes that a sample of the lines has.
- * @param {Omit<import('./search.js').Search, 'typed'>} search
- * @param {{names: string[], thorough?: boolean}} wanted thorough reads all lines unless the sample has every reading of the names
- * @param {AbortSignal} signal
+ * placesOf lists the columns with some names, and then the attributes that could have them.
+ * @type {(columns: import('./requests.js').Column[], names: string[]) => Place[]}
  */
-export async function locate({source, range}, {names, thorough}, signal) {
-  const {columns} = source, own = names.flatMap(name => columns.filter(c => c.name.toLowerCase() === name.toLowerCase()).map(c => ({name, field: c.name})));
+export function placesOf(columns, names) {
+  const own = names.flatMap(name => columns.filter(c => c.name.toLowerCase() === name.toLowerCase()).map(c => ({name, field: c.name, nested: isDocument(c.type)})));
   const documents = columns.filter(c => /^(variant|json|map<(text|string|varchar))/i.test(c.type));
-  if (own.length || !documents.length) return own;
-  const candidates = names.flatMap(name => documents.flatMap(({name: column, type}) =>
+  const members = names.flatMap(name => documents.flatMap(({name: column, type}) =>
     pathsOf(name.startsWith(`${column}.`) ? name.slice(column.length + 1) : name, /^map/i.test(type) ? 1 : mostDepth).map(path => ({name, field: nameOf({column, path})}))));
-  /** @param {boolean} sampled */
-  const present = async sampled => {
-    const [{rows = []}] = await ask([presenceQuery(source, range, candidates.map(c => valueOf(columns, c.field)), sampled)], signal);
-    return candidates.filter((_, i) => rows[0][i] !== '0');
-  };
-  const found = await present(true);
-  return thorough && found.length < candidates.length ? present(false) : found;
+  return [...own, ...members].filter((place, i, all) => all.findIndex(other => other.field === place.field) === i);
+}
+
+/**
+ * locate gives the columns with some names, or else the attributes that any line has. A name such as pod stands for all its usual fields.
+ * @type {(search: Omit<import('./search.js').Search, 'typed'>, names: string[], signal: AbortSignal) => Promise<Place[]>}
+ */
+export async function locate({source, range}, names, signal) {
+  const {columns} = source, usual = names.flatMap(name => usualNames.get(name.toLowerCase()) ?? []), places = placesOf(columns, [...usual, ...names]);
+  const own = places.filter(({field}) => columns.some(c => c.name === field)), members = places.slice(own.length);
+  if (!members.length || own.length && !usual.length) return own;
+  const [{rows = []}] = await ask([presenceQuery(source, range, members.map(({field}) => valueOf(columns, field)))], signal);
+  return [...own, ...members.flatMap((place, i) => rows[0][i] == null ? [] : {...place, nested: rows[0][i] === '1'})];
 }

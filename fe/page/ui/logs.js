@@ -7,17 +7,17 @@ import {isDocument, nameOf} from './fields.js';
 import * as filters from './filters.js';
 import {count, counted, duration, sqlName} from './format.js';
 import * as inspect from './inspect.js';
-import {histogram, levelNames, levelOf, totalOf} from './levels.js';
-import {levelFields, list, offerFields, usualFields} from './lines.js';
-import {locate} from './locate.js';
+import {histogram, levelNames, levelOf, toneSQL, totalOf} from './levels.js';
+import {list, offerFields, usualFields} from './lines.js';
+import {locate, placesOf} from './locate.js';
 import {linesBeyond} from './order.js';
 import {isNumeric, part, plain} from './parts.js';
 import {ask, describe} from './requests.js';
 import {failure} from './result.js';
-import {clocksChangeQuery, colorsQuery, missedQuery, pageLines, plan, textColumns} from './search.js';
+import {clocksChangeQuery, colorsQuery, missedQuery, mostListed, pageLines, plan, textColumns} from './search.js';
 import {timeOf} from './series.js';
 import {fullName} from './suggest.js';
-import {fieldNames, hasId, idNames, loosened} from './words.js';
+import {fieldNames, hasId, idNames, loosened, readingOf} from './words.js';
 
 /**
  * @typedef {import('./requests.js').Outcome} Outcome
@@ -34,7 +34,9 @@ import {fieldNames, hasId, idNames, loosened} from './words.js';
  * @property {number} total
  * @property {() => unknown[]} notices
  * @property {() => unknown[]} head
- * @property {string} [end] why no more lines are listed
+ * @property {number} passed how many newer lines are no longer listed
+ * @property {boolean} [ended]
+ * @property {string} [trouble] why the last request for more lines failed
  * @property {boolean} [loading]
  */
 
@@ -49,8 +51,6 @@ const fieldBox = part('log-field', HTMLInputElement), valueBox = part('log-value
 const followMs = 2e3;
 // A range that ends now includes the lines of senders whose clocks are this far ahead.
 const aheadMs = 5e3;
-const mostLines = 5000;
-const tooLong = 'The remaining lines are too long for this page. Read them with dorisgo sql.';
 
 /** @type {Map<string, {db: string, table: string}>} by their quoted names */
 let tables = new Map();
@@ -68,6 +68,8 @@ let awaited;
 let address = '';
 /** The words of the present search. Their box may hold the beginning of the next. */
 let searched = '';
+/** @type {EventTarget | null} the box of a time, if its change has led to the present search */
+let retyped = null;
 let offered = false, begun = false, timer = 0;
 
 /**
@@ -153,11 +155,12 @@ export function zoom(from, to) {
   return search();
 }
 
-/** @param {'asked' | 'opened' | 'followed'} why nobody has asked for a search that follows: the last result stays until the next is there */
+/** @param {'asked' | 'opened' | 'retyped' | 'followed'} why nobody has asked for a search that follows: the last result stays until the next is there */
 async function search(why = 'asked') {
   const again = why === 'followed';
   awaited = undefined;
   if (!again) {
+    retyped = null;
     searched = words.value;
     address = String(addressOfForm());
     remember(why === 'asked');
@@ -197,7 +200,7 @@ async function chosenSource(signal) {
   const time = columns.find(c => /^(datetime|timestamp)/i.test(c.type)) ?? columns.find(c => /^date/i.test(c.type));
   if (!time) throw new Error('Choose a table that has a column of type DATETIME, TIMESTAMPTZ or DATE. A log file gets one if you drop it on this page.');
   words.disabled = columnBox.disabled = !texts.length;
-  return {db: names?.db ?? '', table, columns, time: time.name, text: columnBox.value, conditions: filters.conditions(columns), named: new Map(), ids: []};
+  return {db: names?.db ?? '', table, columns, time: time.name, text: columnBox.value, conditions: filters.conditions(columns), levels: placesOf(columns, levelNames), named: new Map(), ids: []};
 }
 
 /**
@@ -235,8 +238,8 @@ async function find(signal) {
   // Around a change of the clocks, the newest line need not have the latest local time.
   const slack = clocksChange && rangeBox.value !== 'between' ? timeUnits.hour : 0, range = {from: from - slack, to: to + slack, clocksChange};
   if (typed) source.colors = await colorsOf(source, range, signal);
-  for (const name of fieldNames(typed)) source.named.set(name, (await locate({source, range}, {names: [name], thorough: true}, signal)).map(f => f.field));
-  if (hasId(typed)) source.ids = (await locate({source, range}, {names: idNames}, signal)).filter(f => !source.columns.some(c => c.name === f.field && isNumeric(c.type)));
+  for (const name of fieldNames(typed)) source.named.set(name, await locate({source, range}, [name], signal));
+  if (hasId(typed)) source.ids = (await locate({source, range}, idNames, signal)).filter(f => !source.columns.some(c => c.name === f.field && isNumeric(c.type)));
   const whole = await read({source, range, typed}, signal), loose = loosened(typed, source);
   if (loose === typed) return whole;
   const missed = (await ask([missedQuery(source, range, typed)], signal))[0].rows;
@@ -251,19 +254,16 @@ async function find(signal) {
 
 /** @type {(query: import('./search.js').Search, signal: AbortSignal) => Promise<Shown>} */
 async function read(query, signal) {
-  const {source} = query, began = performance.now(), {lines, cut} = await linesBeyond(query, {wanted: pageLines}, signal);
-  const seen = [...new Map(levelFields(lines.flatMap(line => line.fields)).map(f => [f.field, f])).values()];
-  let levels = seen.length || lines.length < pageLines ? seen : await locate(query, {names: levelNames}, signal);
-  const p = plan(query, levels.map(f => filters.valueOf(source.columns, f.field)));
+  const {source, typed} = query, began = performance.now(), lines = await linesBeyond(query, {wanted: pageLines}, signal);
+  // An attribute that no line has is slow to read. The fields that come first do if they have the level of every line.
+  const first = source.levels.slice(0, 1 + source.levels.findIndex((_, i) => lines.every(line => levelOf(source.levels.slice(0, i + 1), line).tone != null)) || undefined);
+  const p = plan(query, toneSQL(source, first));
   let [bars, warned] = await ask([p.counts, 'SHOW WARNINGS'], signal);
-  if (bars.cut) { // fields with so many values hold no levels
-    levels = [];
-    [bars, warned] = await ask([plan(query, []).counts, 'SHOW WARNINGS'], signal);
-  }
-  const counts = (bars.rows ?? []).map(([bar, n, ...values]) => ({bar: Number(bar), lines: Number(n), tone: levelOf(levels.map(({name}, i) => ({name, value: values[i]}))).tone}));
+  if (first.length < source.levels.length && bars.rows?.some(([, tone]) => tone == null)) [bars, warned] = await ask([plan(query, toneSQL(source, source.levels)).counts, 'SHOW WARNINGS'], signal);
+  const counts = (bars.rows ?? []).map(([bar, tone, n]) => ({bar: Number(bar), tone: tone ?? '', lines: Number(n)})), reading = readingOf(typed, source);
   const total = totalOf(counts), ms = performance.now() - began;
   return {
-    ...query, lines: lines.slice(0, pageLines), spare: lines.slice(pageLines), total, beside: [], end: cut && !lines.length ? tooLong : undefined,
+    ...query, lines: lines.slice(0, pageLines), spare: lines.slice(pageLines), total, passed: 0, beside: [],
     notices: () => [
       ...[...source.named].filter(([, fields]) => !fields.length).map(([name]) => notice('accent', `No line in this time range has a field ${name}, so `, h('code', `${name}:`), ' was searched as text.')),
       ...(warned.rows ?? []).map(row => notice('warn', row[2]?.replace(/: use LIKE.*/, ': put * around the term'))),
@@ -271,6 +271,8 @@ async function read(query, signal) {
     head: () => [
       h('header', h('h2', counted(total, 'line')), h('small', `${duration(p.step)} a bar · ${duration(ms)}`),
         h('div.actions', h('button.small', {'data-do': 'browse', 'data-sql': p.lines}, 'Open in SQL'))),
+      reading.length > 0 && h('p.terms', h('small', `Lines ${reading.join(', ')}`),
+        h('button.small', {'data-do': 'searchWords', 'data-words': `"${typed.replaceAll('"', '*')}"`}, 'Search the text as it is')),
       total > 0 && histogram(counts, p),
     ],
   };
@@ -285,15 +287,17 @@ function show(result, instead) {
   found.ariaBusy = 'false';
   part('log-aside', HTMLElement).hidden = !result?.lines.length;
   if (!result) return patch(found, instead);
-  const {source, typed, lines, total} = result, beside = result.beside = chosen.beside ?? usualFields(lines);
-  const end = result.end ?? (lines.length < mostLines ? undefined : `These are the newest ${count(lines.length)}. For earlier ones, choose a bar.`);
+  const {source, typed, lines, total, passed} = result, beside = result.beside = chosen.beside ?? usualFields(lines);
+  const listed = passed ? `These are the lines ${count(passed + 1)} to ${count(passed + lines.length)}. ` : `These are the newest ${count(lines.length)}. `;
+  const next = h('button.small', {'data-do': 'moreLines'}, lines.length < mostListed ? 'More lines' : 'Show older lines instead');
   offerFields(source, lines, beside);
   patch(found, result.notices(), h('section.card.result', {'data-key': 'lines'}, result.head(),
-    lines.length ? list(lines, {source, typed, beside, action: 'logLine'}) : !end && empty('No line matches in this time range.'),
-    total > lines.length && end !== '' && empty(end ?? [`These are the newest ${count(lines.length)}. `, h('button.small', {'data-do': 'moreLines'}, 'More lines')])));
+    lines.length ? list(lines, {source, typed, beside, action: 'logLine'}) : empty(`No line matches in this time range.${typed && ` Words are searched in the column ${source.text}.`}`),
+    result.trouble && failure({error: result.trouble}),
+    total > passed + lines.length && !result.ended ? empty([listed, next]) : passed > 0 && empty(listed)));
 }
 
-/** more appends the next page of lines. It ends following, which would take them away again. */
+/** more appends the next page of lines, or begins a new list with it if the list is full. It ends following, which would take them away again. */
 export async function more() {
   const result = shown;
   if (!result?.lines.length || result.loading || found.ariaBusy === 'true') return;
@@ -305,16 +309,18 @@ export async function more() {
     remember(false);
   }
   result.loading = true;
+  result.trouble = undefined;
   const {lines, spare} = result;
   try {
-    if (spare.length < pageLines) {
-      const older = await linesBeyond(result, {wanted: pageLines, known: spare.at(-1) ?? lines.at(-1)}, signal);
-      spare.push(...older.lines);
-      if (!spare.length) result.end = older.cut ? tooLong : '';
+    if (spare.length < pageLines) spare.push(...await linesBeyond(result, {wanted: pageLines, known: spare.at(-1) ?? lines.at(-1)}, signal));
+    result.ended = !spare.length;
+    if (lines.length === mostListed && spare.length) {
+      result.passed += lines.splice(0).length;
+      found.scrollIntoView();
     }
-    lines.push(...spare.splice(0, Math.min(pageLines, mostLines - lines.length)));
+    lines.push(...spare.splice(0, Math.min(pageLines, mostListed - lines.length)));
   } catch (err) {
-    result.end = plain(err);
+    result.trouble = plain(err);
   }
   result.loading = false;
   if (!signal.aborted) show(result);
@@ -359,7 +365,7 @@ const listedFields = () => shown?.lines.flatMap(line => line.fields) ?? [];
 
 window.addEventListener('scroll', () => {
   const next = found.querySelector('[data-do=moreLines]');
-  if (next && form.offsetParent !== null && next.getBoundingClientRect().top < 2 * innerHeight) more();
+  if (next && shown && shown.lines.length < mostListed && !shown.trouble && form.offsetParent !== null && next.getBoundingClientRect().top < 2 * innerHeight) more();
 });
 fieldBox.onfocus = () => filters.suggest('log-fields', [...columns.filter(c => !isDocument(c.type)).map(c => c.name), ...listedFields().filter(f => !f.json).map(nameOf)]);
 valueBox.onfocus = () => filters.suggest('log-values', listedFields().flatMap(f => nameOf(f) === fieldBox.value && f.value || []));
@@ -388,5 +394,7 @@ form.onchange = (/** @type {Event} */ e) => {
   }
   if (e.target === columnBox) chosen.column = columnBox.value;
   if (e.target === follow && follow.checked && rangeBox.value === 'between') rangeBox.value = '15';
-  if (e.target !== words) search();
+  // The box of a time changes with each digit.
+  if (e.target !== words) search(e.target === retyped ? 'retyped' : 'asked');
+  if (e.target === fromBox || e.target === toBox) retyped = e.target;
 };

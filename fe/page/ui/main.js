@@ -11,11 +11,14 @@ import {failure} from './result.js';
 import * as sidebar from './sidebar.js';
 import * as sql from './sql.js';
 import * as trace from './trace.js';
-import {outage, views} from './views.js';
+import {alarm, views} from './views.js';
 
 let view, stream, paused = false, pointer = null;
 let feeds = {}; // the last event of each
+let pages = []; // the addresses of the other frontends' pages, for when this one fails
 let beforeTrace; // what gets the focus again when the user comes back from a trace
+
+const feedsOf = view => [...view.feeds, 'cluster', 'health'];
 
 // A row that moves, or a notice that appears above a list, makes patch replace the element with the focus.
 function draw() {
@@ -29,7 +32,7 @@ function navigate() {
   $('dialog').close();
   const left = view, focused = document.activeElement;
   view = views[name];
-  feeds = Object.fromEntries(view.feeds.map(feed => [feed, paused ? undefined : feeds[feed]]));
+  feeds = Object.fromEntries(feedsOf(view).map(feed => [feed, paused ? undefined : feeds[feed]]));
   paused = false;
   document.title = `${view.title} · dorisgo`;
   $('title').textContent = view.title;
@@ -49,6 +52,11 @@ function navigate() {
 
 // offers pass feeds on to the views that keep their own state.
 const offers = {
+  cluster({value, closed}) {
+    if (!value || closed) return;
+    pages = value.frontends.filter(f => f.alive && f.http_port).map(f => f.address.replace(/\d+$/, f.http_port))
+      .filter(host => host !== location.host.replace(/^localhost:/, '127.0.0.1:'));
+  },
   zone({value}) {
     if (!value || $('zone').dataset.name === value) return;
     $('zone').dataset.name = value;
@@ -72,19 +80,23 @@ function connect() {
   stream?.abort();
   if (paused || document.hidden) return showLink('', 'Paused');
   stream = new AbortController();
-  api.follow(view.feeds, stream.signal, (name, event) => {
+  api.follow(feedsOf(view), stream.signal, (name, event) => {
     feeds[name] = event;
-    if (event.closed || feeds.cluster?.value && outage(feeds.cluster.value)) showLink('bad', 'Outage');
-    else showLink(feeds.cluster?.error && !feeds.cluster.denied ? 'warn' : 'ok', 'Live');
+    const {tone = 'ok', word = 'Live', text} = alarm(feeds) ?? {}, told = view === views.overview && feeds.cluster && !feeds.cluster.denied;
+    showLink(tone, word, text && !told && h('span', text, event.closed ? otherPages() : feeds.cluster?.value && [' See the ', h('a', {href: '#overview'}, 'Overview'), '.']));
     offers[name]?.(event);
     queueMicrotask(draw); // a mistake in drawing is not a lost connection
-  }, why => showLink('bad', 'Offline', `${why}\nWhat you see may be out of date. Trying again…`));
+  }, why => showLink('bad', 'Offline', h('span', `${why}\nWhat you see may be out of date. Trying again…`, otherPages())));
 }
 
-function showLink(tone, text, trouble = '') {
-  patch($('live'), h(`span.dot.${tone}`, text));
-  patch($('trouble'), trouble && new Text(trouble));
-  $('view').classList.toggle('stale', !!trouble);
+const otherPages = () => pages.length ? ['\nOther frontends have this page too:', pages.map(host => [' ', h('a', {href: `//${host}/${location.hash}`}, host)])]
+  : feeds.cluster?.denied && '\nIf the cluster has other frontends, they have this page too.';
+
+function showLink(tone, word, trouble) {
+  patch($('live'), h(`span.dot.${tone}`, word));
+  patch($('trouble'), trouble);
+  $('trouble').className = `notice ${tone}`;
+  $('view').classList.toggle('stale', word === 'Offline');
 }
 
 // actions are what data-do names. Each gets its element's other data.
@@ -183,6 +195,13 @@ function enter() {
     const data = e.target.closest('[data-do]')?.dataset;
     if (data) actions[data.do]({...data});
   };
+  // Neither a double click nor a held key acts twice, also not on a button that has taken the first one's place.
+  const once = e => {
+    if (e.type === 'click' ? e.detail < 2 || !e.target.closest('button') : !e.repeat || e.key !== 'Enter' || e.target.matches('textarea') && !e.ctrlKey && !e.metaKey) return;
+    e.preventDefault();
+    e.stopPropagation();
+  };
+  for (const type of ['click', 'keydown']) addEventListener(type, once, {capture: true});
   document.onvisibilitychange = connect;
   window.onhashchange = navigate;
   sql.runs.addEventListener('ran', ({detail: changed}) => {
@@ -192,7 +211,7 @@ function enter() {
     connect(); // a new stream has the new tables at once
   });
   files.listen();
-  sql.offerDatabases();
+  sql.restore();
   showLink('', 'Connecting');
   navigate();
 }

@@ -16,7 +16,7 @@ const mostAtOnce = 2000, tiesAround = 250;
 const mostAnswers = 4, linesAround = 50;
 
 /**
- * linesBeyond reads at least some lines before or after a known one, the nearest first. It reads fewer if they are long.
+ * linesBeyond reads at least some lines before or after a known one, the nearest first. It reads fewer if they are long, and none only if there are none.
  * @param {Search} search
  * @param {{wanted: number, known?: Line, newer?: boolean}} options
  * @param {AbortSignal} signal
@@ -25,7 +25,7 @@ export async function linesBeyond(search, {wanted, known, newer = false}, signal
   const [{rows: nearest = []}] = await ask([nearestQuery(search, wanted, newer, known)], signal);
   const times = new Set(nearest.map(([time, instant]) => momentOf(search.source, time, instant)));
   if (known) times.add(known.at);
-  if (!times.size) return {lines: [], cut: false};
+  if (!times.size) return [];
   const [{rows = []}] = await ask([timesQuery(search, [...times], newer)], signal);
   let slices = rows.map(([time, instant, count]) => {
     const all = {at: momentOf(search.source, time, instant), from: 0, to: Number(count), whole: true};
@@ -33,11 +33,14 @@ export async function linesBeyond(search, {wanted, known, newer = false}, signal
   }).filter(s => s.from < s.to);
   /** @type {Line[]} */
   const lines = [];
-  for (let most = mostAtOnce, answers = 0; slices.length && lines.length < wanted && most > 0 && answers < mostAnswers;) {
+  let short = false;
+  for (let most = mostAtOnce, answers = 0; slices.length && lines.length < wanted && answers < mostAnswers;) {
+    if (!most) throw new Error('A line is too long for this page. Read it with dorisgo sql.');
     const [next, rest] = divide(slices, wanted - lines.length, most, newer), {whole, from, to} = next[0];
-    const [answer] = await ask([linesQuery(search, next, whole ? 2 * mostAtOnce : to - from, from)], signal);
+    const [answer] = await ask([linesQuery(search, next, whole ? 2 * mostAtOnce : to - from, from, short)], signal);
     if (answer.cut) {
-      most = Math.floor(Math.min(most, next.reduce((n, s) => n + s.to - s.from, 0)) / 2);
+      if (short) most = Math.floor(Math.min(most, next.reduce((n, s) => n + s.to - s.from, 0)) / 2);
+      short = true;
       continue;
     }
     const found = linesOf(search.source, answer, from);
@@ -46,7 +49,7 @@ export async function linesBeyond(search, {wanted, known, newer = false}, signal
     slices = rest;
     answers++;
   }
-  return {lines, cut: slices.length > 0 && lines.length < wanted};
+  return lines;
 }
 
 /**
@@ -67,7 +70,7 @@ function divide(slices, wanted, most, newer) {
 
 /**
  * linesAbout reads the lines of a wider search before and after a line, from old to new.
- * @type {(wider: Search, foundBy: Search, line: Line, signal: AbortSignal) => Promise<{lines: Line[], current: Line, cut: boolean}>}
+ * @type {(wider: Search, foundBy: Search, line: Line, signal: AbortSignal) => Promise<{lines: Line[], current: Line}>}
  */
 export async function linesAbout(wider, foundBy, line, signal) {
   const place = Number((await ask([placeQuery(wider, foundBy, line)], signal))[0].rows?.[0][0] ?? 0), from = Math.max(place - tiesAround, 0);
@@ -77,6 +80,6 @@ export async function linesAbout(wider, foundBy, line, signal) {
     linesBeyond(wider, {wanted: linesAround, known: middle[0]}, signal),
     linesBeyond(wider, {wanted: linesAround, known: middle[middle.length - 1], newer: true}, signal),
   ]);
-  const lines = [...before.lines.reverse(), ...middle, ...after.lines], at = lines.indexOf(current);
-  return {lines: lines.slice(Math.max(at - linesAround, 0), at + linesAround + 1), current, cut: before.cut || after.cut};
+  const lines = [...before.reverse(), ...middle, ...after], at = lines.indexOf(current);
+  return {lines: lines.slice(Math.max(at - linesAround, 0), at + linesAround + 1), current};
 }

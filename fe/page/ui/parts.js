@@ -55,10 +55,11 @@ export function grid(label, columns, rows) {
 }
 
 /**
- * plain is the text of an error without the prefix that Doris' clients expect.
+ * plain is the text of an error without the prefixes that Doris' clients expect.
  * @param {unknown} error
  */
-export const plain = error => (error instanceof Error ? error.message : String(error)).replace('errCode = 2, detailMessage = ', '');
+export const plain = error => (error instanceof Error ? error.message : String(error))
+  .replace(/^\[[A-Z_]+\]|(TStatus: )?errCode = 2, detailMessage = |\bTStatus: /g, '');
 
 /** @param {string} type as SQL spells it */
 export const isNumeric = type => /^(\w*int|float|double|decimal)/i.test(type);

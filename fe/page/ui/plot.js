@@ -15,8 +15,13 @@ const stretched = {viewBox: '0 0 100 100', preserveAspectRatio: 'none'};
 const tones = ['accent', 'second', 'amber', 'blue', 'pink', 'olive'];
 const rounded = new Intl.NumberFormat('en', {maximumSignificantDigits: 6, ...{roundingPriority: 'morePrecision'}});
 
-/** @param {Point | undefined} p */
-const shown = p => p?.value == null ? p?.text ?? '–' : rounded.format(p.value);
+const mostReadings = 3;
+
+/** @param {Point} p */
+const shown = p => p.value == null || p.text.endsWith('%') ? p.text : rounded.format(p.value);
+
+/** @param {Point[]} points those of a series at one place */
+const readingOf = points => points.slice(0, mostReadings).map(shown).join('; ') + (points.length > mostReadings ? ' …' : '') || '–';
 
 /** @param {Point[]} points */
 const valuesOf = points => points.flatMap(p => p.value ?? []);
@@ -56,7 +61,7 @@ function largest(all) {
  * @param {Drawing} drawing
  */
 function lines({over, title, series: all}) {
-  const series = largest(all).map((s, i) => ({...s, runs: runsOf(s.points, over), tone: tones[i], on: true, reading: h('b')}));
+  const series = largest(all).map((s, i) => ({...s, runs: s.joined ? runsOf(s.points, over) : s.points.filter(p => p.value != null).map(p => [p]), tone: tones[i], on: true, reading: h('b')}));
   const labels = new Map(series.flatMap(s => s.points.map(p => [p.at, p.label])));
   const stops = [...labels.keys()].sort((a, b) => a - b);
   const [first, last] = rangeOf(stops), x = percent(first, last);
@@ -93,7 +98,7 @@ function lines({over, title, series: all}) {
     stop = Math.min(Math.max(to, 0), stops.length - 1);
     const at = stops[stop];
     place.textContent = labels.get(at) ?? '';
-    for (const s of series) s.reading.textContent = shown(s.points.find(p => p.at === at));
+    for (const s of series) s.reading.textContent = readingOf(s.points.filter(p => p.at === at));
     cursor.setAttribute('d', `M${x(at)} 0V100`);
     area.ariaValueNow = String(stop);
     area.ariaValueText = [place.textContent, ...series.map(s => `${s.name} ${s.reading.textContent}`)].join(', ');

@@ -13,7 +13,7 @@ const optionNames = {'--encoding': 'Encoding', '--decimal': 'Decimal mark', '--d
  * @param {string} text
  */
 const worded = text => plain(text)
-  .replace(/^\[[A-Z_]+\]|: give another --label.*| --force loads .*|; --check_utf8[^)]*/g, '')
+  .replace(/: give another --label.*| --force loads .*|; --check_utf8[^)]*/g, '')
   .replace('the statement of --dry-run', '“Edit CREATE TABLE”')
   .replace(/-H 'max_filter_ratio: 0.1' loads the good rows if at most a tenth are bad/, '--skip loads the good rows')
   .replace(/^(?!dorisgo)[a-z]+ /gm, word => word[0].toUpperCase() + word.slice(1))

@@ -1,6 +1,6 @@
 // The requests about statements, tables and files (script.go, columns.go, upload.go), and the shapes of answers.
 
-import {call, run, session, logOut} from './api.js';
+import {call, logOut, refusal, run, session} from './api.js';
 
 /**
  * @typedef {{name: string, type: string}} Column
@@ -8,8 +8,9 @@ import {call, run, session, logOut} from './api.js';
  * @typedef {object} Outcome what a statement gave
  * @property {string} [error]
  * @property {number} [code]
+ * @property {string} [place] where in its script a statement failed, and what was skipped
  * @property {string[]} [columns]
- * @property {('number' | 'date' | 'text')[]} [kinds]
+ * @property {('number' | 'date' | 'boolean' | 'text')[]} [kinds]
  * @property {(string | null)[][]} [rows]
  * @property {boolean} [cut]
  * @property {number} [affected]
@@ -46,7 +47,7 @@ import {call, run, session, logOut} from './api.js';
 /**
  * ask runs statements, and throws the first error.
  * @param {string[]} statements
- * @param {AbortSignal} signal
+ * @param {AbortSignal} [signal]
  */
 export async function ask(statements, signal) {
   /** @type {{outcomes: Outcome[]}} */
@@ -86,7 +87,7 @@ export const upload = (path, query, file, signal, onProgress) => new Promise((re
     if (request.status === 401) logOut(text);
     if (request.status === 200 && request.getResponseHeader('Content-Type') === 'application/json') resolve(JSON.parse(text));
     else if (request.status === 413) reject(new Error('A proxy in front of the frontend refuses a file of this size.'));
-    else reject(new Error(text));
+    else reject(refusal(request.status, request.getResponseHeader('Content-Type'), text));
   };
   signal.addEventListener('abort', () => request.abort());
   request.send(file);

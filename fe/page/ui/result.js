@@ -5,7 +5,7 @@ import {asCSV, asJSON, save} from './download.js';
 import {count, counted, duration} from './format.js';
 import {button, grid, plain} from './parts.js';
 import {plot} from './plot.js';
-import {drawingOf} from './series.js';
+import {chartsOf} from './series.js';
 
 /** @typedef {import('./requests.js').Outcome} Outcome */
 
@@ -13,7 +13,7 @@ import {drawingOf} from './series.js';
 const mostRows = 1000;
 
 /** @param {Outcome} o */
-export const failure = o => h('p.notice.bad', {role: 'alert'}, o.code && h('b', `Error ${o.code}\n`), plain(o.error));
+export const failure = o => h('p.notice.bad', {role: 'alert'}, o.code && h('b', `Error ${o.code}\n`), plain(o.error), o.place && `\n${o.place}`);
 
 /**
  * @param {Outcome} o
@@ -48,14 +48,28 @@ export function outcome(o, drawn) {
  * @param {boolean} drawn
  */
 function chartOf(result, drawn) {
-  const drawing = drawingOf(result);
-  if (!drawing) return {};
+  let charts = chartsOf(result);
+  if (!charts.drawings.length && !drawn) return {};
   const chart = h('div');
+  /** @type {(label: string, columns: number[], value: number, choose: (column: number) => import('./series.js').Choice) => HTMLElement} */
+  const chooser = (label, columns, value, choose) => {
+    const box = h('select', {name: label}, columns.map(i => h('option', {value: i, ...i === value && {selected: ''}}, result.columns[i] ?? 'nothing')));
+    box.onchange = () => {
+      charts = chartsOf(result, choose(Number(/** @type {HTMLSelectElement} */ (box).value)));
+      show(true);
+      chart.querySelectorAll('select').forEach(e => e.name === label && e.focus());
+    };
+    return h('label', label, box);
+  };
   const show = (/** @type {boolean} */ on) => {
+    const {x, by, labels, drawings, notes} = charts;
     toggle.ariaPressed = String(on);
-    chart.replaceChildren(...on ? [plot(drawing)] : []);
+    chart.replaceChildren(...!on ? [] : [...drawings.map(plot), h('div.roles',
+      chooser('Draw over', [...result.columns.keys()], x, x => ({x})),
+      labels.length > 0 && chooser('Split by', [-1, ...labels.map(l => l.column)], by, by => ({x, by})),
+      notes.map(note => h('span.dot.warn', note)))]);
   };
   const toggle = button('.small', 'Chart', () => show(!chart.hasChildNodes()));
-  show(drawn || drawing.timeSeries);
+  show(drawn || charts.timeSeries);
   return {toggle, chart};
 }

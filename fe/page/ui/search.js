@@ -1,13 +1,14 @@
 // The statements of a log search. Times are those of the database's clock, as milliseconds that
 // are read and printed as UTC.
 
-import {timeUnits} from './axes.js';
+import {stamp, timeUnits} from './axes.js';
 import {escapeCodes, isDocument} from './fields.js';
 import {sqlName, sqlText} from './format.js';
 import {conditionsOf, findsOf, loosened} from './words.js';
 
 /**
  * @typedef {import('./requests.js').Column} Column
+ * @typedef {import('./locate.js').Place} Place
  * @typedef {{from: number, to: number, clocksChange?: boolean}} Range without its end, and whether summer time begins or ends near one of its ends
  *
  * @typedef {object} Source
@@ -18,21 +19,21 @@ import {conditionsOf, findsOf, loosened} from './words.js';
  * @property {string} text the column of lines, if there is one
  * @property {string[]} conditions the filters in SQL
  * @property {'indexed' | 'unindexed'} [colors] says that lines have color codes, and whether the index ignores them
- * @property {Map<string, string[]>} named the fields that each name in a term `name:value` stands for
- * @property {{name: string, field: string}[]} ids the fields with the ids of traces and spans, if an id is searched for
+ * @property {Place[]} levels the fields that may have a line's level
+ * @property {Map<string, Place[]>} named the fields that each name in a term `name:value` stands for
+ * @property {Place[]} ids the fields with the ids of traces and spans, if an id is searched for
  *
  * @typedef {{source: Source, range: Range, typed: string}} Search
  */
 
-export const pageLines = 200;
+export const pageLines = 200, mostListed = 5000;
 const mostValues = 10;
 // Questions that no index serves, and that the user has not asked, read this many lines.
 const sampleLines = 50000;
 const mostBars = 100;
+// A line of so many characters fits into an answer, whatever bytes they take.
+const lineChars = 200e3;
 const nearMs = 2 * timeUnits.hour;
-
-/** @param {number} ms */
-export const stamp = ms => new Date(ms).toISOString().slice(0, 23).replace('T', ' ');
 
 /**
  * textColumns can be searched. The one that most likely has the lines comes first.
@@ -105,11 +106,10 @@ export const topQuery = (source, range, typed, value) =>
   `SELECT v, n, sum(n) OVER (), count(*) OVER () FROM (SELECT ${value} AS v, count(*) AS n ${rowsOf(source, range, typed)} GROUP BY 1) t ORDER BY 2 DESC, 1 LIMIT ${mostValues}`;
 
 /**
- * presenceQuery counts the lines that have each of some values.
- * @type {(source: Source, range: Range, values: string[], sampled: boolean) => string}
+ * presenceQuery gives for each of some values NULL if no line has it, and otherwise whether any is an array or an object.
+ * @type {(source: Source, range: Range, values: string[]) => string}
  */
-export const presenceQuery = (source, range, values, sampled) =>
-  `SELECT ${values.map((_, i) => `count(v${i})`)} FROM (SELECT ${values.map((value, i) => `${value} AS v${i}`)} ${rowsOf(source, range, '')}${sampled ? ` LIMIT ${sampleLines}` : ''}) s`;
+export const presenceQuery = (source, range, values) => `SELECT ${values.map(value => `max(left(${value}, 1) IN ('[', '{'))`)} ${rowsOf(source, range, '')}`;
 
 /** @param {string} time */
 const instant = time => `CAST(${sqlName(time)} AS TIMESTAMPTZ(6))`;
@@ -133,12 +133,21 @@ export function timesQuery({source, range, typed}, times, newer) {
   AND ${time} IN (${times.map(at => sqlText(at))}) GROUP BY ${time} ORDER BY ${time} ${newer ? 'ASC' : 'DESC'}`;
 }
 
+/** @param {Column[]} columns */
+function shortened(columns) {
+  const long = columns.filter(c => isDocument(c.type) || /^(string|text|varchar)/i.test(c.type)), most = Math.floor(lineChars / long.length);
+  return columns.map(c => {
+    const text = `CAST(${sqlName(c.name)} AS STRING)`;
+    return long.includes(c) ? `if(char_length(${text}) > ${most}, concat(left(${text}, ${most}), '… (cut off: dorisgo sql shows the rest)'), ${text})` : sqlName(c.name);
+  });
+}
+
 /**
- * linesQuery gives the lines of some times in the order of storage.
- * @type {(search: Search, times: {at: string}[], limit: number, offset: number) => string}
+ * linesQuery gives the lines of some times in the order of storage. short cuts off the values that would fill an answer.
+ * @type {(search: Search, times: {at: string}[], limit: number, offset: number, short?: boolean) => string}
  */
-export const linesQuery = ({source, range, typed}, times, limit, offset) =>
-  `SELECT ${['*', instant(source.time), ...findsOf(typed, source, textOf(source).plain)]} ${rowsOf(source, range, typed)}
+export const linesQuery = ({source, range, typed}, times, limit, offset, short) =>
+  `SELECT ${[short ? shortened(source.columns) : '*', instant(source.time), ...findsOf(typed, source, textOf(source).plain)]} ${rowsOf(source, range, typed)}
   AND ${sqlName(source.time)} IN (${times.map(t => sqlText(t.at))}) LIMIT ${limit} OFFSET ${offset}`;
 
 /**
@@ -158,14 +167,16 @@ const steps = [...[second, minute].flatMap(unit => [1, 2, 5, 10, 15, 30].map(n =
 /**
  * plan has the bars of the histogram, which begin at round times, the query of their counts, and that of the newest lines for the SQL view.
  * @param {Search} search
- * @param {string[]} levels the values by which the lines of a bar are counted
+ * @param {{values: string[], tone: string}} levels by which the lines of a bar are counted
  */
-export function plan({source, range, typed}, levels) {
+export function plan({source, range, typed}, {values, tone}) {
   const least = (range.to - range.from) / mostBars, step = steps.find(ms => ms >= least) ?? Math.ceil(least / day) * day;
   const start = Math.floor(range.from / step) * step, rows = rowsOf(source, range, typed), time = sqlName(source.time);
+  const bar = `timestampdiff(SECOND, '${stamp(start)}', ${local(source.time)}) DIV ${step / second}`;
   return {
     start, step, bars: Math.ceil((range.to - start) / step),
-    counts: `SELECT timestampdiff(SECOND, '${stamp(start)}', ${local(source.time)}) DIV ${step / second}, ${['count(*)', ...levels]} ${rows}\nGROUP BY ${[1, ...levels]}`,
+    counts: `SELECT bar, ${tone}, sum(n) FROM (SELECT ${[`${bar} AS bar`, ...values.map((value, i) => `${value} AS v${i}`)]}, count(*) AS n ${rows}
+      GROUP BY ${[bar, ...values].map((_, i) => i + 1)}) t GROUP BY 1, 2`,
     lines: `SELECT * ${rows}\nORDER BY ${time} DESC LIMIT ${pageLines}`,
   };
 }

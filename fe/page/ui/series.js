@@ -1,21 +1,27 @@
 // What can be drawn of a result.
 
 import {timeUnits} from './axes.js';
+import {counted} from './format.js';
 import {isIdentifier} from './parts.js';
 
 /**
  * @typedef {import('./requests.js').Result} Result
  * @typedef {{at: number, label: string, value: number | null, text: string}} Point
- * @typedef {{name: string, points: Point[]}} Series
+ * @typedef {{name: string, points: Point[], joined: boolean}} Series not joined if it has several values at one place
  *
  * @typedef {object} Drawing
  * @property {'time' | 'number' | 'name'} over what the points are placed by: names get bars, the others lines
  * @property {string} title
  * @property {Series[]} series
- * @property {boolean} timeSeries says that no series has two values at one time
+ *
+ * @typedef {{x?: number, by?: number}} Choice the columns that place the points and that split them into series. by is -1 for none.
  */
 
-const mostBars = 50;
+export const mostBars = 500;
+/** There are as many colors. */
+export const mostLines = 6;
+const mostCharts = 6;
+const percentage = /^[-+]?\d+(\.\d+)? ?%$/;
 const stamp = /^(\d{4}-\d\d)(-\d\d)?(?:[ T](\d\d:\d\d(?::\d\d)?)(\.\d+)?([-+]\d\d:\d\d)?)?$/;
 
 /**
@@ -88,46 +94,70 @@ function oneHourAYear(times) {
 }
 
 /**
- * drawingOf puts numbers over the first date of a result, or else over its first column. Where
- * a date comes once for each value of a text, each of these gets a series.
+ * rolesOf puts a result's amounts over its first date or year, or else over its first column or its first text.
+ * Its labels are the other columns that tell rows apart, those with the fewest values first.
  * @param {Result} result
- * @returns {Drawing | null}
+ * @param {number} [chosen] the column that places the points
  */
-export function drawingOf({columns, kinds, rows}) {
+export function rolesOf({columns, kinds, rows}, chosen) {
   const all = columns.map((_, i) => i);
-  const time = all.find(i => kinds[i] === 'date' || rows.some(row => row[i]) && rows.every(row => row[i] == null || stamp.test(row[i] ?? '')));
-  const x = time ?? 0;
-  const over = time != null ? 'time' : kinds[x] === 'number' ? 'number' : 'name';
-  const numbers = all.filter(i => i !== x && kinds[i] === 'number');
+  /** @type {(i: number, test: (text: string) => boolean) => boolean} */
+  const holds = (i, test) => rows.some(row => row[i]) && rows.every(row => row[i] == null || test(row[i]));
+  const times = all.filter(i => kinds[i] === 'date' || holds(i, text => !isNaN(timeOf(text))));
+  const numbers = all.filter(i => kinds[i] === 'number' || holds(i, text => percentage.test(text)));
   const amounts = numbers.filter(i => !isIdentifier(columns[i]));
-  const measures = amounts.length ? amounts : numbers;
+  const first = amounts[0] === 0 && amounts.length > 1 ? 0 : all.find(i => !numbers.includes(i)) ?? 0;
+  const x = chosen ?? times[0] ?? amounts.find(i => amounts.length > 1 && /^year$/i.test(columns[i])) ?? first;
+  const measures = (amounts.some(i => i !== x) ? amounts : numbers).filter(i => i !== x);
+  const labels = all.filter(i => i !== x && !measures.includes(i) && !times.includes(i))
+    .map(column => ({column, size: new Set(rows.map(row => row[column])).size})).filter(l => l.size > 1).sort((a, b) => a.size - b.size);
+  /** @type {Drawing['over']} */
+  const over = times.includes(x) ? 'time' : numbers.includes(x) ? 'number' : 'name';
+  return {x, over, measures, labels};
+}
 
+/**
+ * chartsOf makes a point of each row and amount. Its notes tell of all that it leaves out.
+ * @param {Result} result
+ * @param {Choice} choice
+ */
+export function chartsOf(result, choice = {}) {
+  const {columns, rows} = result, {x, over, measures, labels} = rolesOf(result, choice.x);
   // Instants keep their distances, on the clock of the last row.
-  const offset = offsetOf(rows[rows.length - 1]?.[x]), moment = (/** @type {string | null} */ text) => timeOf(text) - offsetOf(text) + offset;
-  const place = {time: moment, number: (/** @type {string | null} */ text) => parseFloat(text ?? ''), name: () => 0}[over];
-  const placed = rows.map(row => ({at: place(row[x]), row})).filter(p => Number.isFinite(p.at)).sort((a, b) => a.at - b.at);
-  if (!measures.length || !placed.length || (over === 'name' ? placed.length > mostBars : placed[0].at === placed[placed.length - 1].at)) return null;
+  const offset = offsetOf(rows.at(-1)?.[x]), names = new Map(rows.map((row, i) => [row[x], i]));
+  /** @type {(text: string | null) => number} */
+  const place = text => over === 'time' ? timeOf(text) - offsetOf(text) + offset : over === 'number' ? parseFloat(text ?? '') : Number(names.get(text));
+  const all = rows.map(row => ({at: place(row[x]), row})).filter(p => Number.isFinite(p.at));
+  const barred = over === 'name' || all.every(p => p.at === all[0].at);
+  const placed = barred ? all.slice(0, mostBars) : all.sort((a, b) => a.at - b.at);
+
+  /** @type {(of: typeof placed, column?: number) => boolean} */
+  const distinct = (of, column) => {
+    const again = repeats(of, column);
+    return !again.length || over === 'time' && 2 * again.length < of.length && oneHourAYear(again);
+  };
+  const recurring = labels.filter(l => barred || l.size <= Math.max(mostLines, placed.length / 2));
+  // Devices rarely report at the same moments, and one line for all would hide their gaps.
+  const guess = !distinct(placed) ? recurring.find(l => distinct(placed, l.column)) ?? recurring[0]
+    : recurring.find(l => !barred && l.size < placed.length && (l.size <= mostLines || labels.length + measures.length === 2));
+  const by = choice.by ?? guess?.column ?? -1, keys = by < 0 ? [x] : [x, by];
 
   /** @type {(name: string, y: number, of: typeof placed) => Series} */
-  const series = (name, y, of) => ({name, points: of.map(({at, row}) => {
-    const value = parseFloat(row[y] ?? '');
-    return {at, label: row[x] ?? 'NULL', value: Number.isFinite(value) ? value : null, text: row[y] ?? 'NULL'};
+  const series = (name, y, of) => ({name, joined: distinct(of), points: of.map(({at, row}) => {
+    const value = parseFloat(row[y] ?? ''), label = (barred ? keys : [x]).map(i => row[i] ?? 'NULL').join(' · ');
+    return {at, label, value: Number.isFinite(value) ? value : null, text: row[y] ?? 'NULL'};
   })});
-  const [y] = measures;
-  if (over === 'name') return {over, title: `${columns[y]} by ${columns[x]}`, series: [series(columns[y], y, placed)], timeSeries: false};
-
-  /** @param {number[]} again */
-  const harmless = again => !again.length || over === 'time' && 2 * again.length < placed.length && oneHourAYear(again);
-  const texts = all.filter(i => i !== x && kinds[i] === 'text' && rows.some(row => row[i] !== rows[0][i]));
-  // Of equal splits the first wins. Devices rarely report at the same moments, and one line for all would hide their gaps.
-  const splits = (over === 'time' && measures.length === 1 && texts.length === 1 ? [...texts, undefined] : [undefined, ...texts]).map(by => ({by, again: repeats(placed, by)})).filter(s => harmless(s.again));
-  const single = splits.some(s => s.by == null), by = splits.sort((a, b) => a.again.length - b.again.length)[0]?.by;
-  const groups = by == null ? [] : [...new Set(placed.map(p => p.row[by]))];
-  if (by == null || groups.length > placed.length / 2) {
-    return {over, title: `by ${columns[x]}`, series: measures.map(i => series(columns[i], i, placed)), timeSeries: over === 'time' && single};
-  }
-  return {
-    over, title: `${columns[y]} by ${columns[x]} and ${columns[by]}`, timeSeries: over === 'time',
-    series: groups.sort().map(name => series(name ?? 'NULL', y, placed.filter(p => p.row[by] === name))),
-  };
+  const title = `by ${keys.map(i => columns[i]).join(' and ')}`, together = !barred && by < 0;
+  const groups = [...Map.groupBy(placed, p => barred ? '' : p.row[by] ?? 'NULL')].sort(([a], [b]) => a < b ? -1 : 1);
+  /** @type {Drawing[]} */
+  const drawings = !placed.length || !measures.length ? []
+    : together ? [{over, title, series: measures.map(y => series(columns[y], y, placed))}]
+    : measures.slice(0, mostCharts).map(y => ({over: barred ? 'name' : over, title: `${columns[y]} ${title}`, series: groups.map(([name, of]) => series(name, y, of))}));
+  const notes = [
+    !rows.length ? 'There are no rows to draw.' : !measures.length && `There is no column of numbers to draw over ${columns[x]}.`,
+    all.length < rows.length && `${counted(rows.length - all.length, 'row')} without ${columns[x]} not drawn.`,
+    placed.length < all.length && `Only the first ${mostBars} rows are drawn.`,
+    !together && measures.length > mostCharts && `Only the first ${mostCharts} columns of numbers are drawn.`,
+  ].filter(Boolean);
+  return {x, by, labels, drawings, notes, timeSeries: drawings[0]?.over === 'time' && drawings[0].series.every(s => s.joined)};
 }

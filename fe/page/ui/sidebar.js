@@ -86,7 +86,7 @@ function table(t) {
     open && h('div.inside',
       open.error && notice('bad', open.error),
       open.columns?.map(c => h('button.item', {'data-do': 'insert', 'data-text': sqlName(c.name), title: `Insert ${c.name} (${c.type})`}, h('code', c.name), h('small', c.type))),
-      h('div.actions',
+      h('div.actions', {'data-key': 'actions'},
         h('button.small', {'data-do': 'browse', 'data-sql': rowsQuery(t.database, t.table)}, 'Rows'),
         h('button.small', {'data-do': 'chart', ...names}, 'Chart'),
         h('button.small', {'data-do': 'insert', 'data-text': key}, 'Insert name'))));

@@ -34,7 +34,7 @@ export async function findTrace(id, firstDb, signal) {
 }
 
 /** @param {Trace} trace */
-const rowsOf = ({db, table, id}) => `FROM ${fullName(db, table)} WHERE trace_id = ${sqlText(id)}`;
+const rowsOf = ({db, table, id}) => `FROM ${fullName(db, table)} WHERE trace_id IN (${[...new Set([id, id.toLowerCase(), id.toUpperCase()])].map(sqlText)})`;
 
 /** @param {Trace} trace */
 export const spansQuery = trace => `SELECT * ${rowsOf(trace)} ORDER BY \`timestamp\``;

@@ -1,9 +1,9 @@
 // The SQL box.
 
 import * as api from './api.js';
-import {h, patch} from './dom.js';
+import {h, notice, patch} from './dom.js';
 import {highlight} from './highlight.js';
-import {entries, remember} from './history.js';
+import {draft, entries, keepDraft, remember} from './history.js';
 import {part, plain} from './parts.js';
 import {failure, outcome} from './result.js';
 import {chartQuery} from './suggest.js';
@@ -12,8 +12,13 @@ const editor = part('editor', HTMLTextAreaElement);
 const chooser = part('db', HTMLSelectElement);
 const results = part('results', HTMLElement);
 
+// The second click of a double click may come after the answer to the first.
+const repeatMs = 1e3;
+
 /** @type {AbortController | null} */
 let running = null;
+/** The last script that may have changed something, and when its answer came. */
+let lastChange = {sql: '', at: 0};
 /** @type {string[]} */
 let databases = [];
 
@@ -28,12 +33,25 @@ export function offerDatabases(names = databases, chosen = chooser.value) {
 
 // The last line needs a height even when it is empty.
 const paint = () => part('colors', HTMLElement).replaceChildren(...highlight(editor.value), '\n');
-editor.oninput = paint;
-paint(); // some browsers keep the text over a reload
 
+function edited() {
+  paint();
+  keepDraft(editor.value, chooser.value);
+}
+editor.oninput = chooser.onchange = edited;
+
+/** restore brings back the text and the database from before a reload. */
+export function restore() {
+  const {sql, db} = draft();
+  editor.value = sql;
+  offerDatabases(databases, db);
+  paint();
+}
+
+/** typed is the selection, or everything. Blanks stand for the text before it, so that an error has the editor's line. */
 function typed() {
-  const {value, selectionStart, selectionEnd} = editor;
-  return (value.slice(selectionStart, selectionEnd) || value).trim();
+  const {value, selectionStart: start, selectionEnd: end} = editor;
+  return start === end ? value : value.slice(0, start).replace(/[^\n]/g, ' ') + value.slice(start, end);
 }
 
 export const run = () => send({sql: typed()});
@@ -47,14 +65,14 @@ export const stop = () => running?.abort();
  * @param {string} [db]
  */
 export function offer(sql, db) {
-  const draft = editor.value.trim();
-  editor.value = !draft || draft === sql || entries().some(e => e.sql === draft) ? '' : `${draft}${draft.endsWith(';') ? '' : ';'}\n`;
+  const old = editor.value.trim();
+  editor.value = !old || old === sql || entries().some(e => e.sql === old) ? '' : `${old}${old.endsWith(';') ? '' : ';'}\n`;
   const start = editor.value.length;
   editor.setRangeText(sql, start, start, start ? 'select' : 'end');
-  paint();
+  if (db != null) offerDatabases(databases, db);
+  edited();
   const sheet = part('sheet', HTMLElement);
   sheet.scrollTop = start && sheet.scrollHeight;
-  if (db != null) offerDatabases(databases, db);
   editor.focus();
 }
 
@@ -66,7 +84,7 @@ export function insert(text) {
   const {value, selectionStart, selectionEnd} = editor;
   const before = value.slice(0, selectionStart);
   editor.setRangeText((before.endsWith('`') ? ', ' : /[^\s(.]$/.test(before) ? ' ' : '') + text, selectionStart, selectionEnd, 'end');
-  paint();
+  edited();
   editor.focus();
 }
 
@@ -81,9 +99,10 @@ export async function chart(db, table) {
   if (running) return;
   showRunning();
   try {
-    const sql = await chartQuery(db, table);
+    const {sql, note} = await chartQuery(db, table);
     offer(sql, chooser.value || db);
     await send({sql}, true);
+    if (note) results.prepend(notice('accent', note));
   } catch (err) {
     results.replaceChildren(failure({error: plain(err)}));
   }
@@ -96,18 +115,24 @@ const showRunning = () => results.replaceChildren(h('p.muted', {role: 'status'},
  * @param {boolean} drawn
  */
 async function send(script, drawn = false) {
-  if (running || !script.sql) return;
+  const sql = script.sql.trim();
+  if (running || !sql || !script.explain && sql === lastChange.sql && performance.now() - lastChange.at < repeatMs) return;
   const controller = new AbortController(), before = chooser.value;
   setRunning(controller);
   showRunning();
   /** @type {{outcomes: import('./requests.js').Outcome[], db: string}} */
   const {outcomes, db} = await api.run({...script, db: before}, controller.signal);
-  if (controller.signal.aborted) outcomes[0] = {error: 'Stopped. A change may have been made all the same.'};
+  if (!api.session()) return; // the login has ended, and the page is reloading
+  const {aborted} = controller.signal, unknown = aborted || outcomes[0].error?.startsWith(api.noAnswer);
+  if (unknown) outcomes[0] = {error: `${aborted ? 'Stopped.' : outcomes[0].error} A change may have been made all the same.`};
+  const changed = outcomes.some(o => !o.columns && !o.error), failures = outcomes.filter(o => o.error);
+  if ((changed || unknown) && !script.explain) lastChange = {sql, at: performance.now()};
   setRunning(null);
   offerDatabases(databases, db);
-  results.replaceChildren(...outcomes.map(o => outcome(o, drawn)));
-  remember({sql: script.sql, db: before, at: Date.now(), failed: outcomes.some(o => o.error)});
-  runs.dispatchEvent(new CustomEvent('ran', {detail: outcomes.some(o => !o.columns && !o.error)}));
+  edited();
+  results.replaceChildren(...[...failures, ...outcomes.filter(o => !o.error)].map(o => outcome(o, drawn)));
+  remember({sql, db: before, at: Date.now(), failed: failures.length > 0});
+  runs.dispatchEvent(new CustomEvent('ran', {detail: changed}));
 }
 
 /** @param {AbortController | null} controller */

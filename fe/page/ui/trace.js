@@ -24,7 +24,7 @@ export function leave() {
 
 /** @param {URLSearchParams} query */
 export async function show(query) {
-  const {signal} = running = new AbortController(), id = query.get('id');
+  const {signal} = running = new AbortController(), id = query.get('id')?.trim();
   place.replaceChildren(h('p.muted', {role: 'status'}, id ? 'Loading…' : 'Click a trace_id in the Logs view or in the result of a query.'));
   if (!id) return;
   const drawn = await findTrace(id, query.get('db') ?? 'otel', signal).then(trace => waterfall(trace, signal), err => failure({error: plain(err)}));

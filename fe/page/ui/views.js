@@ -1,17 +1,18 @@
 // @ts-nocheck
-// A view names the feeds that it needs (feeds.go) and turns their last events into elements.
+// A view names the feeds that it needs (feeds.go) and turns their last events into elements. All views also get cluster and health.
 // Numbers that come straight from a backend are missing when they are 0.
 
 import {chart, linear, logarithmic, meter, spark} from './charts.js';
 import {card, empty, h, lines, list, notice, tag} from './dom.js';
 import {bytes, clock, count, counted, duration, short, sum} from './format.js';
+import {plain} from './parts.js';
 import {rowsQuery} from './suggest.js';
 
 export const views = {
   overview: {
-    title: 'Overview', feeds: ['cluster', 'activity'],
+    title: 'Overview', feeds: ['activity'],
     draw: (f, {pointer}) => [
-      !f.cluster?.denied && shown(f.cluster, c => [verdict(c), figures(c, f.activity?.value)]),
+      !f.cluster?.denied && shown(f.cluster, c => [verdict(c, f), figures(c, f.activity?.value)]),
       shown(f.activity, a => curves(a.seconds, pointer)),
       f.cluster?.value && nodes(f.cluster.value),
       f.cluster?.denied && h('p.muted', 'These are the loads into your tables. To see the nodes you need ADMIN_PRIV or NODE_PRIV.'),
@@ -28,7 +29,7 @@ export const views = {
   logs: {title: 'Logs', feeds: ['relations', 'zone'], draw: () => []},
   trace: {title: 'Trace', feeds: ['databases', 'zone'], draw: () => []},
   activity: {
-    title: 'Activity', feeds: ['statements', 'slow', 'transactions', 'activity', 'cluster', 'zone'],
+    title: 'Activity', feeds: ['statements', 'slow', 'transactions', 'activity', 'zone'],
     draw: f => [
       card('Running statements', 'On all frontends, longest first', shown(f.statements, statements)),
       card('Slow queries', 'The latest that took long_query_time or more', shown(f.slow, slowQueries)),
@@ -51,7 +52,7 @@ function shown(event, draw) {
   if (!event) return empty('Loading…');
   if (event.error) return notice('bad', event.error);
   const {warnings = [], items, total} = event.value;
-  return [warnings.map(text => notice('warn', text)), draw(event.value), total > items?.length && empty(`${count(total - items.length)} more are not shown.`)];
+  return [warnings.map(text => notice('warn', sentence(text))), draw(event.value), total > items?.length && empty(`${count(total - items.length)} more are not shown.`)];
 }
 
 const sentence = text => text.charAt(0).toUpperCase() + text.slice(1);
@@ -60,8 +61,21 @@ const matches = (name, filter) => name.toLowerCase().includes(filter.trim().toLo
 // outage reports whether a status says that some reads or writes fail.
 export const outage = c => c.availability.writes !== 'all';
 
-function verdict(c) {
+// alarm says how reads and writes are disturbed, if they are. Only operators have the status, and health is quicker.
+export function alarm({cluster, health}) {
+  if (cluster?.value && outage(cluster.value)) return {tone: 'bad', word: 'Outage', text: cluster.value.availability.summary};
+  if (health?.closed || health?.value?.stopped) return {tone: 'bad', word: 'Outage', text: sentence(plain(health.error ?? health.value.trouble))};
+  const text = health?.value?.trouble ?? health?.error ?? (!cluster?.denied && cluster?.error);
+  return text ? {tone: 'warn', word: 'Degraded', text} : null;
+}
+
+function verdict(c, {health, activity}) {
   const listed = (tone, list) => (list ?? []).map(p => notice(tone, h('b', sentence(p.problem)), '\n', sentence(p.cure)));
+  // The leader takes some seconds to declare a backend dead.
+  const silent = Math.max(health?.value?.silent ?? 0, activity?.value?.warnings?.length ?? 0) > sum(c.backends ?? [], b => !b.alive);
+  if (!outage(c) && (silent || health?.value?.stopped)) {
+    return [notice('warn', h('b.dot', health?.value?.trouble ?? 'A backend does not answer.'), ' The figures below do not show that yet.'), listed('warn', c.problems)];
+  }
   const well = c.notices ? ' The cluster is healthy.' : ' All is well.';
   const tone = outage(c) ? 'bad' : c.healthy ? 'ok' : 'warn';
   return [
@@ -162,6 +176,9 @@ function tables({items}, loads, filter, order) {
   ], name), found.length > mostTables && empty(`Use the filter to find the other ${count(found.length - mostTables)}.`)];
 }
 
+// reason keeps a list readable. Its title has the whole text.
+const reason = (selector, text) => h(`${selector}.clamped`, {title: plain(text)}, plain(text));
+
 const beginning = sql => h('code', sql.length > 160 ? sql.slice(0, 160) + '…' : sql);
 
 const statements = ({items}) => list(items, 'No statement is running.', [
@@ -173,7 +190,7 @@ const statements = ({items}) => list(items, 'No statement is running.', [
 ], s => s.Id);
 
 const slowQueries = ({items}) => list(items, 'No frontend remembers a slow query.', [
-  ['Statement', 'wide.half', q => lines(beginning(q.statement), q.error && h('small.dot.bad', q.error.slice(0, 160)))],
+  ['Statement', 'wide.half', q => lines(beginning(q.statement), q.error && reason('small.dot.bad', q.error))],
   ['Started', 'medium', q => lines(clock(q.start_ms), h('small', `${q.user} at ${q.host}`))],
   ['Rows', 'number', q => count(q.rows ?? 0)],
   ['Took', 'number', q => duration(q.ms ?? 0)],
@@ -191,7 +208,7 @@ const transactions = ({items}) => list(items, 'No transaction is open.', [
 ], t => t.id);
 
 const wals = a => list(a.wals, 'No WAL file waits for its commit.', [
-  ['Table', 'wide', w => lines(h('b', w.table), w.problem && h('small', w.problem))],
+  ['Table', 'wide', w => lines(h('b', w.table), w.problem && reason('small', w.problem))],
   ['Backend', '', w => w.backend],
   ['Files', 'number', w => count(w.files)],
   ['To replay', 'number', w => w.waiting ? tag('warn', count(w.waiting)) : 0],
@@ -200,7 +217,7 @@ const wals = a => list(a.wals, 'No WAL file waits for its commit.', [
 function jobs(all, filter) {
   const state = j => tag(j.state === 'RUNNING' ? 'ok' : 'warn', j.state.toLowerCase().replace('need_schedule', 'starting'));
   return list(all.filter(j => matches(`${j.database}.${j.table} ${j.name}`, filter)), 'No job matches.', [
-    ['Job', 'wide', j => lines(h('b', `${j.database}.${j.name}`), h('small', `${j.topic} into ${j.table}`), j.message && h('small', j.message))],
+    ['Job', 'wide', j => lines(h('b', `${j.database}.${j.name}`), h('small', `${j.topic} into ${j.table}`), j.message && reason('small', j.message))],
     ['State', '', state],
     ['Messages behind', 'number', j => j.lag == null ? '–' : count(j.lag)],
     ['Rows', 'number', j => count(j.loaded_rows)],
@@ -218,9 +235,12 @@ function repairs(c) {
   ]);
 }
 
-const errors = ({items}) => list(items, 'The backends remember no load with errors.', [
+const errors = ({items, warnings, since_ms}) => [flawedLoads(items, warnings ? 'No load with errors can be shown.' : 'The backends remember no load with errors.'),
+  since_ms > 0 && empty(`A backend forgets its loads when it starts, and the last start was on ${clock(since_ms)}.`)];
+
+const flawedLoads = (items, ifNone) => list(items, ifNone, [
   ['Load', 'medium', l => lines(h('b', `${l.db}.${l.table}`), h('small', l.label))],
-  ['Reason', 'wide', l => lines(l.first_error || l.message, l.first_error && l.status !== 'Success' && h('small', l.message))],
+  ['Reason', 'wide', l => lines(reason('span', l.first_error || l.message), l.first_error && l.status !== 'Success' && reason('small', l.message))],
   ['Finished', 'medium', l => lines(clock(l.finish_ms), h('small', [l.user, l.client_ip].filter(Boolean).join(' at ')))],
   ['Status', '', l => l.status === 'Success' ? tag('warn', 'filtered') : tag('bad', l.status === 'Label Already Exists' ? 'label used' : l.status.toLowerCase())],
   ['Bad rows', 'number', l => lines(count(l.filtered_rows ?? 0), h('small', `of ${count(l.total_rows ?? 0)}`))],

@@ -3,14 +3,17 @@
 import {h} from './dom.js';
 import {condition, valueOf} from './filters.js';
 import {sqlText} from './format.js';
+import {levelNames, levelSQL} from './levels.js';
 
 /**
  * @typedef {import('./search.js').Source} Source
- * @typedef {{kind: 'words' | 'part' | 'pattern', text: string, excluded: boolean, fields: string[]}} Term without fields, it is about the line's text
+ * @typedef {import('./locate.js').Place} Place
+ * @typedef {{kind: 'words' | 'part' | 'pattern', text: string, excluded: boolean, fields: Place[]}} Term without fields, it is about the line's text
  */
 
 // A path such as /api/v2/ is no pattern, since a pattern ends at its second slash. Neither http://a nor std::map names a field.
-const tokens = /(-|NOT\s+)?(?:([\p{L}_@][\p{L}\p{N}_@./-]*):(?!:|\/\/))?(?:"([^"]+)"?|\/((?:\\.|[^\\/])+)\/(?!\S)|([^\s"]+))/gu;
+// A minus excludes, except in -1, --force and ->.
+const tokens = /(-(?!-|[^\p{L}\p{N}\s"/]*(?!\S)|\d+(?:\.\d+)?[^\p{L}\p{N}\s]*(?!\S))|NOT\s+)?(?:([\p{L}_@][\p{L}\p{N}_@./-]*):(?!:|\/\/))?(?:"([^"]+)"?|\/((?:\\.|[^\\/])+)\/(?!\S)|([^\s"]+))/gu;
 const operator = /^(OR|AND)$/, id = /^([\da-f]{16}){1,2}$/i;
 /** The usual names of the fields in which an id is looked for too. */
 export const idNames = ['trace', 'span'].flatMap(of => ['_id', '.id', 'Id', 'ID'].map(end => of + end));
@@ -32,9 +35,11 @@ function groupsOf(typed, source) {
   [...typed.matchAll(tokens)].forEach(([token, not, name, phrase, pattern, word], i, all) => {
     const between = operator.test(token) && i > 0 && i < all.length - 1, fields = source.named.get(name) ?? [];
     const text = (name && !fields.length ? `${name}:` : '') + (phrase ?? pattern ?? word);
-    const kind = pattern ? 'pattern' : text.includes('*') ? 'part' : 'words';
+    const places = fields.filter(({field}) => field !== source.text);
+    // MATCH would drop the minus of -1, and find nothing for a term without words.
+    const kind = pattern ? 'pattern' : text.includes('*') || !places.length && /^-|^[^\p{L}\p{N}]*$/u.test(text) ? 'part' : 'words';
     if (!between && !joined) groups.push([]);
-    if (!between) groups[groups.length - 1].push({kind, text, excluded: !!not, fields: fields.filter(field => field !== source.text)});
+    if (!between) groups[groups.length - 1].push({kind, text, excluded: !!not, fields: places});
     joined = between && token === 'OR';
   });
   return groups;
@@ -57,18 +62,26 @@ function patternOf({kind, text}) {
   return sqlText(`(?i)${start}${text.split('*').filter(Boolean).map(escaped).join('\\S*')}${end}`);
 }
 
-/** @type {(source: Source, field: string, term: Term) => string} */
-function fieldCondition({columns}, field, term) {
-  const text = `CAST(${valueOf(columns, field)} AS STRING)`, [, sign, orEqual, value] = term.text.match(/^([<>])(=?)(-?\d.*)/) ?? [];
-  if (term.kind !== 'words') return `${text} REGEXP ${patternOf(term)}`;
-  if (orEqual) return `NOT (${condition(columns, {field, sign: sign === '<' ? '>' : '<', value})})`;
-  if (sign) return condition(columns, {field, sign, value});
-  const isText = !columns.some(c => c.name === field && !/^(string|text|varchar|char|variant)/i.test(c.type));
-  return isText ? `lower(${text}) = lower(${sqlText(term.text)})` : condition(columns, {field, sign: '=', value: term.text});
-}
-
 /** @param {string[]} conditions */
 const anyOf = conditions => conditions.length > 1 ? `(${conditions.join(' OR ')})` : conditions[0];
+
+/**
+ * fieldCondition compares a field's value, each value within an array or an object, and a level also as the page names it.
+ * @type {(source: Source, place: Place, term: Term) => string}
+ */
+function fieldCondition({columns}, {name, field, nested}, term) {
+  const text = `CAST(${valueOf(columns, field)} AS STRING)`, [, sign, orEqual, value] = term.text.match(/^([<>])(=?)(-?\d.*)/) ?? [];
+  /** @param {string} sql a string */
+  const test = sql => term.kind !== 'words' ? `${sql} REGEXP ${patternOf(term)}`
+    : !sign ? `lower(${sql}) = lower(${sqlText(term.text)})`
+    : isFinite(Number(value)) ? `TRY_CAST(${sql} AS DOUBLE) ${sign}${orEqual} ${Number(value)}` : `${sql} ${sign}${orEqual} ${sqlText(value)}`;
+  if (nested) return anyOf([test(text), `array_count(e -> ${test('e')}, CAST(json_extract(json_parse_error_to_null(${text}), '$**[*]', '$**.*') AS ARRAY<STRING>)) > 0`]);
+  if (orEqual) return `NOT (${condition(columns, {field, sign: sign === '<' ? '>' : '<', value})})`;
+  if (sign) return condition(columns, {field, sign, value});
+  if (levelNames.includes(name)) return anyOf([test(text), test(levelSQL(name, text))]);
+  const isText = !columns.some(c => c.name === field && !/^(string|text|varchar|char)/i.test(c.type));
+  return isText || term.kind !== 'words' ? test(text) : condition(columns, {field, sign: '=', value: term.text});
+}
 
 /**
  * conditionsOf searches whole words with MATCH, which the index serves. Each is a phrase, since a parser may make several words of 10.0.0.7.
@@ -80,9 +93,16 @@ export const conditionsOf = (typed, source, {words, plain}) => groupsOf(typed, s
   const ids = source.ids.filter(({name}) => id.test(term.text) && (term.text.length === 16 || name.startsWith('trace')));
   const inText = term.kind !== 'words' ? [`${plain} REGEXP ${patternOf(term)}`]
     : [words, ...ids.map(({field}) => valueOf(source.columns, field))].map(sql => `${sql} MATCH_PHRASE ${sqlText(term.text)}`);
-  const found = anyOf(term.fields.length ? term.fields.map(field => fieldCondition(source, field, term)) : inText);
+  const found = anyOf(term.fields.length ? term.fields.map(place => fieldCondition(source, place, term)) : inText);
   return term.excluded ? `NOT coalesce(${found}, false)` : found;
 })));
+
+/**
+ * readingOf tells of the terms that are not plain text to be found, since pasted text may have such terms by chance.
+ * @type {(typed: string, source: Source) => string[]}
+ */
+export const readingOf = (typed, source) => groupsOf(typed, source).flat().filter(term => term.excluded || term.fields.length)
+  .map(({text, excluded, fields}) => `${excluded ? 'without' : 'with'} “${text}”${fields.length ? ` in ${fields.map(f => f.field).join(' or ')}` : ''}`);
 
 /** @type {(typed: string, source: Source) => Term[]} */
 const wanted = (typed, source) => groupsOf(typed, source).flat().filter(term => !term.excluded && !term.fields.length);
