@@ -115,9 +115,6 @@ func (s *Session) hasLevel(level uint32) bool {
 // HasDuckDB2 reports whether no backend has DuckDB 1.5.6, which those up to feature level 4 do.
 func (s *Session) HasDuckDB2() bool { return s.hasLevel(5) }
 
-// HasDuckDB201 reports whether all backends have DuckDB 2.0.1 or later.
-func (s *Session) HasDuckDB201() bool { return s.hasLevel(6) }
-
 // Analyzer is a, or the nearest one that all backends know: fulltext.Default came with feature level 8.
 func (s *Session) Analyzer(a fulltext.Analyzer) fulltext.Analyzer {
 	if a == fulltext.Default && !s.hasLevel(8) {

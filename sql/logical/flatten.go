@@ -263,7 +263,7 @@ func (t *Tree) copyOf(q *Query) *Query {
 	ref.paths = slices.Clone(ref.paths)
 	src, from := t.Scan(ref)
 	c := &Query{
-		Items: slices.Clone(q.Items), From: from, Where: slices.Clone(q.Where), Order: slices.Clone(q.Order), HidesFirstKey: q.HidesFirstKey,
+		Items: slices.Clone(q.Items), From: from, Where: slices.Clone(q.Where), Order: slices.Clone(q.Order),
 		Sources: []*Source{src}, Joined: []*Source{src}, tables: []*TableRef{ref},
 	}
 	for _, col := range src.Columns {
@@ -319,7 +319,6 @@ func (q *Query) inheritOrder(in *Query) {
 			q.Order = append(q.Order, o)
 		}
 	}
-	q.HidesFirstKey = in.HidesFirstKey || len(q.Order) < len(in.Order)
 }
 
 // limitInner gives q's LIMIT to a subquery that is sorted or limited, if q only passes on the first rows of that.

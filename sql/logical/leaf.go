@@ -66,7 +66,7 @@ func (l *leaf) write(clauses *expr.Node) *expr.Node {
 
 // whole leaves everything to the leaf. The rest repeats DISTINCT, ORDER BY and LIMIT.
 func (l *leaf) whole() *expr.Node {
-	q, items := l.q, l.q.sortedValues()
+	q, items := l.q, l.q.values()
 	for i, x := range items {
 		name := l.put(x)
 		if !q.Items[i].Null { // on the way a bare NULL would get a type

@@ -27,10 +27,6 @@ type Query struct {
 	Width int
 	Order []expr.Order
 	Limit *Limit
-	// HidesFirstKey keeps the engine's top-N operator from giving its bound to scans. Before DuckDB 2.0.1, the bound
-	// drops rows below outer joins too, whose partners then get NULLs and come first. In the arms of a UNION,
-	// DuckDB 1.5.6 cuts the bound to the width of each scan's integers.
-	HidesFirstKey bool
 	// SortsOutside says that the ORDER BY of a UNION has expressions, which need a SELECT around it.
 	SortsOutside bool
 

@@ -55,13 +55,13 @@ func (w *writer) query(q *Query) *expr.Node {
 // uncut writes a query as it is; those within it may still be cut.
 func (w *writer) uncut(q *Query) *expr.Node {
 	switch {
-	case q.SortsOutside, q.Arms != nil && q.HidesFirstKey:
+	case q.SortsOutside:
 		return expr.SQL("SELECT * FROM ($1)$2", w.union(q), q.tail())
 	case q.Arms != nil:
 		return expr.Concat(w.union(q), q.tail())
 	}
 	w.selects = append(w.selects, q)
-	return w.resolve(q.selectOf(q.sortedValues(), q.clauses(), q.tail()))
+	return w.resolve(q.selectOf(q.values(), q.clauses(), q.tail()))
 }
 
 func (w *writer) union(q *Query) *expr.Node {
@@ -208,16 +208,6 @@ func (q *Query) labeled(values []*expr.Node) []*expr.Node {
 // hiddenKey is a key that the engine does not trace to a column.
 const hiddenKey = "COALESCE($1, NULL)"
 
-// sortedValues are the expressions of the select list, for a SELECT that ends with tail.
-func (q *Query) sortedValues() []*expr.Node {
-	values := q.values()
-	if q.HidesFirstKey && q.Order != nil && q.Order[0].Key == nil {
-		i := q.Order[0].Position - 1
-		values[i] = expr.SQL(hiddenKey, values[i])
-	}
-	return values
-}
-
 // mayLoseLimit reports whether the engine may count too few rows for the query. DuckDB 2.0.1 bounds any join by the product
 // of its sides, even an empty one, and grouping sets by their input. It then drops a LIMIT above the bound, unless that has an OFFSET.
 func (q *Query) mayLoseLimit() bool {
@@ -231,14 +221,7 @@ func (q *Query) mayLoseLimit() bool {
 
 // tail is ORDER BY and LIMIT.
 func (q *Query) tail() *expr.Node {
-	order := slices.Clone(q.Order)
-	if q.HidesFirstKey && order != nil {
-		if order[0].Key == nil && q.Arms != nil {
-			order[0].Key = SetColumn(order[0].Position - 1)
-		}
-		order[0].Key = expr.Optional(hiddenKey, order[0].Key)
-	}
-	tail := expr.Optional(" ORDER BY $1", expr.OrderList(order))
+	tail := expr.Optional(" ORDER BY $1", expr.OrderList(q.Order))
 	if q.Limit == nil {
 		return tail
 	}

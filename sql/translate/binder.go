@@ -46,8 +46,6 @@ type binder struct {
 	// inCondition says that the value of the current subquery is not stored.
 	inCondition bool
 	quotients
-	// The statement has so far had an outer join, and a UNION in which an arm may widen an integer.
-	outerJoins, widenedArms bool
 	// operation is the node of a load's expression that is being translated.
 	operation *operation
 	// unknown words the error about an unknown column; nil for MySQL's.

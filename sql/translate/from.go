@@ -188,7 +188,6 @@ func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 		panic(unsupported("a column of an outer query in the right table of an ASOF JOIN"))
 	}
 	if kind.only == bothSides && (kind.keepLeft || kind.keepRight) && j.Match == nil {
-		b.outerJoins = true
 		left, right = sealJoin(j.Left, left, sc), sealJoin(j.Right, right, sc)
 	}
 	if bareJoin(j.Right) {

@@ -26,7 +26,6 @@ func (b *binder) orderLimit(c *syntax.Clauses, sc *scope, q *logical.Query) {
 		e.Desc, e.NullsFirst = o.Desc, o.NullsFirst
 		q.Order = append(q.Order, e)
 	}
-	b.guardTopN(q) // also without a LIMIT: sql_select_limit, or the query around q, may bring one
 	if c.Limit == nil {
 		return
 	}
@@ -70,16 +69,6 @@ func spelling(e syntax.Expr) string {
 		words = append(words, word)
 	}
 	return strings.Join(words, "\x00")
-}
-
-// guardTopN sets q.HidesFirstKey where the engine's top-N could lose rows.
-func (b *binder) guardTopN(q *logical.Query) {
-	if len(q.Order) == 0 {
-		return
-	}
-	first := q.Order[0]
-	mayBeWidened := first.Key != nil || isWideInteger(q.Items[first.Position-1].Type)
-	q.HidesFirstKey = b.outerJoins && first.NullsFirst && !b.rules.HasDuckDB201() || b.widenedArms && mayBeWidened && !b.rules.HasDuckDB2()
 }
 
 // orderExpr is a position wherever the expression is an output column: DISTINCT

@@ -9,7 +9,6 @@ import (
 	"dorisgo/sql/function"
 	"dorisgo/sql/logical"
 	"dorisgo/sql/syntax"
-	"dorisgo/value"
 )
 
 // union joins the arms, by whichever operator, and gives their columns one type each.
@@ -35,30 +34,11 @@ func (b *binder) union(u *syntax.SetOp, parent *scope) *logical.Query {
 			Name:  l.Name, Named: l.Named, Generated: l.Generated,
 		}
 		q.Unify(i)
-		for _, arm := range q.Arms {
-			b.widenedArms = b.widenedArms || mayWiden(arm, i, q.Items[i].Type)
-		}
 	}
 	sc.mode = noAlias
 	b.orderLimit(&u.Clauses, sc, q)
 	return q
 }
-
-// mayWiden reports whether column i of an arm may be a scan's integer, cast to the wider type typ.
-func mayWiden(arm *logical.Query, i int, typ value.Type) bool {
-	if !isWideInteger(typ) {
-		return false
-	}
-	if arm.Arms != nil {
-		return mayWiden(arm.Arms[0], i, typ) || mayWiden(arm.Arms[1], i, typ)
-	}
-	it := &arm.Items[i]
-	c := logical.ColumnOf(it.Node)
-	stored := c != nil && c.Table != nil && it.Type.Kind == typ.Kind
-	return !stored && it.Literal == nil && !it.Null
-}
-
-func isWideInteger(t value.Type) bool { return t.Kind >= value.SmallInt && t.Kind <= value.LargeInt }
 
 func unevenArms() error {
 	return doriserr.New(doriserr.Analysis, "The used SELECT statements have a different number of columns")

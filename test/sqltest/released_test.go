@@ -181,23 +181,3 @@ func TestStatementsAtTheReleasedLevel(t *testing.T) {
 		t.Errorf("only %d statements were found", translated)
 	}
 }
-
-// TestTopNIsHiddenFromOldBackends: below an outer join, the top-N of DuckDB 2.0.0 drops rows that it needs.
-func TestTopNIsHiddenFromOldBackends(t *testing.T) {
-	t.Parallel()
-	cat, err := translatetest.New()
-	if err != nil {
-		t.Fatal(err)
-	}
-	env := translatetest.Env(cat)
-	for level, hidden := range map[uint32]bool{5: true, 6: false} {
-		env.FeatureLevel = func() uint32 { return level }
-		tr, err := translate.Select("SELECT o.id FROM users u LEFT JOIN orders o ON user_id = u.id ORDER BY 1 LIMIT 1", env)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if strings.Contains(tr.SQL, "COALESCE") != hidden {
-			t.Errorf("at level %d: %s", level, tr.SQL)
-		}
-	}
-}
