@@ -40,6 +40,8 @@ type Ingest struct {
 	Pipeline int
 	// Reader adds a connection that queries the table ten times a second, and must see all acknowledged rows.
 	Reader bool
+	// requests ends the case after so many to each table, unless it is 0.
+	requests int64
 }
 
 func (c Ingest) names() (test, variant string) {
@@ -82,15 +84,9 @@ func (c Ingest) batch() int {
 	return max(1, c.Bytes*sample/len(w.appendRows(nil, sample)))
 }
 
-func (c Ingest) run(ctx context.Context, s *session, r *Result) error {
-	_, err := c.ingest(ctx, s, r, 0)
-	return err
-}
-
 func scratchName() string { return fmt.Sprint("t", time.Now().UnixNano()) }
 
-// ingest sends at most so many requests, or any number for 0, and returns the loop that counted them.
-func (c Ingest) ingest(ctx context.Context, s *session, r *Result, requests int64) (*loop, error) {
+func (c Ingest) run(ctx context.Context, s *session, r *Result) error {
 	rows := &pool{g: NewGenerator(c.Table, s.Seed), size: poolRows, random: c.RandomKeys}
 	if c.Unique {
 		rows.again = s.random()
@@ -98,7 +94,7 @@ func (c Ingest) ingest(ctx context.Context, s *session, r *Result, requests int6
 	l := loop{pace: c.Pace}
 	defer l.close()
 	w := writer{table: c.Table, unique: c.Unique, partial: c.Partial, tokens: c.Tokens, randomKeys: c.RandomKeys, source: rows, format: c.Format, mode: c.Mode, batch: c.batch()}
-	w.limit = requests * int64(w.batch)
+	w.limit = c.requests * int64(w.batch)
 	stored := *c.Table
 	if c.Partial {
 		stored.columns = slices.Concat(stored.columns, []column{{"kept", "INT NULL", kindInt}})
@@ -111,14 +107,14 @@ func (c Ingest) ingest(ctx context.Context, s *session, r *Result, requests int6
 		}
 		names[i] = fmt.Sprint(scratchName(), i)
 		if err := s.driver.create(ctx, names[i], &stored, model{unique: c.Unique, rowStore: c.RowStore, interval: c.Interval, walReplicas: c.WALReplicas}); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	for _, name := range names {
 		own := w
 		own.name = name
 		if err := s.driver.writers(ctx, &own, &l, c.Connections/len(names)); err != nil {
-			return nil, err
+			return err
 		}
 		w.format = own.format
 	}
@@ -156,24 +152,24 @@ func (c Ingest) ingest(ctx context.Context, s *session, r *Result, requests int6
 		l.drain = func() error { return verify(c.Interval + s.Timeout) }
 	}
 	if err := s.measure(ctx, &l, r, s.Warmup, s.Duration); err != nil {
-		return nil, err
+		return err
 	}
 	var wait time.Duration
 	if s.Target.driver != nil {
 		wait = s.Timeout // some peers keep rows in a buffer first
 	}
 	if err := verify(wait); err != nil {
-		return nil, err
+		return err
 	}
 	if len(names) == 1 {
 		if err := s.weigh(ctx, r, names[0]); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	for _, name := range names {
 		if err := s.driver.drop(name); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return &l, nil
+	return nil
 }

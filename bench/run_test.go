@@ -72,19 +72,11 @@ func TestLongestLag(t *testing.T) {
 	}
 }
 
-// thrice ends after three requests to each table.
-type thrice struct{ Ingest }
-
-func (c thrice) run(ctx context.Context, s *session, r *Result) error {
-	_, err := c.ingest(ctx, s, r, 3)
-	return err
-}
-
 func TestTablesAtAPace(t *testing.T) {
 	const pace = 20 * time.Millisecond
 	o := once
 	o.Warmup, o.Duration, o.Soak, o.WatchEvery, o.Watch = 0, 0, true, time.Millisecond, func(string) {}
-	c := thrice{Ingest{Table: Tables[0], Format: Prepared, Mode: Sync, Rows: 1, Connections: 4, Tables: 4, Pace: pace}}
+	c := Ingest{Table: Tables[0], Format: Prepared, Mode: Sync, Rows: 1, Connections: 4, Tables: 4, Pace: pace, requests: 3}
 	results, err := Run(t.Context(), []Target{(&fake{tables: 4}).target(t)}, []Case{c}, o)
 	if err = errors.Join(err, (&Report{Results: results}).Err()); err != nil {
 		t.Fatal(err)

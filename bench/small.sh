@@ -23,4 +23,3 @@ bench peers "${brief[@]}" --peer floor --case insert-1,load-1,load-1mb --keys ra
 bench peers "${brief[@]}" --case insert-100,load-10kb,read,lines-1-fewer
 bench peers "${brief[@]}" --case sync-1,unique-100 --peer none --soak --frontends 3 --backends 1
 bench insert --warmup 0 --duration 600ms --watch 250ms --rows 100 --connections 4 --mode async --interval-ms 20
-"${DORISGO:-bin/dorisgo}" bench ingest --warmup 0 --duration 100ms --quiet --standalone --cluster --connections 4 --interval-ms 20 --protocol text,prepared,stream-load

@@ -21,7 +21,7 @@ import (
 // benchCommand is `dorisgo bench`.
 func benchCommand() *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Repeat published benchmarks"}
-	c.AddCommand(benchPeersCommand(), benchFloorCommand(), benchMariaDBCommand(), benchStreamLoadCommand(), benchInsertCommand(), benchKVCommand(), benchOLTPCommand(), benchVisibleCommand(), benchReadOwnWritesCommand(), benchSearchCommand(), benchRowsCommand(), benchIngestCommand())
+	c.AddCommand(benchPeersCommand(), benchFloorCommand(), benchMariaDBCommand(), benchStreamLoadCommand(), benchInsertCommand(), benchKVCommand(), benchOLTPCommand(), benchVisibleCommand(), benchReadOwnWritesCommand(), benchRowsCommand())
 	return c
 }
 
@@ -58,9 +58,11 @@ func benchmark(c *cobra.Command, plan func(args []string) (benchPlan, error)) (*
 	p.IntSliceVar(&f.ours.PIDs, "server-pid", nil, "its processes, if they run here, for the rate per core")
 	p.StringSliceVar(&f.ours.Metrics, "server-metrics", nil, "the HTTP host:port of each of its processes, for files, bytes on disk and allocations")
 	p.StringVar(&f.Database, "database", benchDatabase, "database for the tables")
-	f.addStarted(c)
 	p.BoolVar(&f.mariaDB, "compare-mariadb", false, "start the installed MariaDB in a temporary directory, and measure it as --compare-mysql does")
-	f.addCompare(c)
+	p.StringVar(&f.theirs.Login.Addr, "compare-mysql", "", "host:port or Unix socket of a MySQL server to measure in alternation; it gets Stream Loads as INSERTs")
+	p.StringVar(&f.theirs.Login.User, "compare-user", "root", "its user; the password is the environment variable COMPARE_PASSWORD")
+	p.StringVar(&f.theirs.Name, "compare-name", "MySQL", "its name in the report")
+	p.IntSliceVar(&f.theirs.PIDs, "compare-pid", nil, "its processes, if they run here")
 	f.addCommon(c)
 	return output.Result(c, func(cmd *cobra.Command, args []string) (any, error) {
 		plan, err := plan(args)
@@ -79,8 +81,8 @@ func benchmark(c *cobra.Command, plan func(args []string) (benchPlan, error)) (*
 	}), f
 }
 
-// addStarted adds the flags of all benchmarks but `bench ingest`.
-func (f *benchFlags) addStarted(c *cobra.Command) {
+// addCommon adds the flags that all benchmarks have.
+func (f *benchFlags) addCommon(c *cobra.Command) {
 	p := c.Flags()
 	p.IntVar(&f.backends, "backends", 0, "start a frontend and so many backends instead of a standalone")
 	p.IntVar(&f.frontends, "frontends", 1, "with --backends: so many frontends, of which clients use the first")
@@ -89,19 +91,6 @@ func (f *benchFlags) addStarted(c *cobra.Command) {
 	p.DurationVar(&f.IdleWait, "idle-wait", 5*time.Minute, "how long at most the server's CPU time counts on after a case, until flush and compaction are idle")
 	p.DurationVar(&f.WatchEvery, "watch", 0, "print rate, memory and files at this interval, on standard error")
 	p.StringVar(&f.dir, "result-dir", ".", "where to write result.csv and result.svg")
-}
-
-func (f *benchFlags) addCompare(c *cobra.Command) {
-	p := c.Flags()
-	p.StringVar(&f.theirs.Login.Addr, "compare-mysql", "", "host:port or Unix socket of a MySQL server to measure in alternation; it gets Stream Loads as INSERTs")
-	p.StringVar(&f.theirs.Login.User, "compare-user", "root", "its user; the password is the environment variable COMPARE_PASSWORD")
-	p.StringVar(&f.theirs.Name, "compare-name", "MySQL", "its name in the report")
-	p.IntSliceVar(&f.theirs.PIDs, "compare-pid", nil, "its processes, if they run here")
-}
-
-// addCommon adds the flags that all benchmarks have.
-func (f *benchFlags) addCommon(c *cobra.Command) {
-	p := c.Flags()
 	p.IntVar(&f.Buckets, "buckets", 1, "buckets of the tables")
 	p.IntVar(&f.Replicas, "replicas", 1, "replication_num of the tables")
 	p.IntVar(&f.Rounds, "rounds", 1, "how often to measure everything; table and chart show the median")

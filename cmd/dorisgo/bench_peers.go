@@ -65,7 +65,6 @@ is not found (mariadbd, postgres, db_bench, clickhouse-server, victoria-logs, in
 	p.DurationVar(&f.Duration, "duration", 30*time.Second, "how long each case sends requests")
 	p.DurationVar(&f.Warmup, "warmup", time.Second, "unmeasured time before that")
 	p.BoolVar(&f.Soak, "soak", false, "run a SELECT beside dorisgo's writers, and show rate, waits, memory and files for each tenth of the time, or each --watch")
-	f.addStarted(c)
 	f.addCommon(c)
 	return output.Result(c, func(cmd *cobra.Command, _ []string) (any, error) {
 		comparison, cases, err := f.plan()
