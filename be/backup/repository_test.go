@@ -136,7 +136,7 @@ func TestArchivedObjectsAreWrittenAgain(t *testing.T) {
 		}
 		return false
 	})
-	store, err := filestore.OpenS3(&filestore.S3{Endpoint: lake.Endpoint, Plain: true, Bucket: s3test.Bucket, Region: "here"}, nil, nil, nil)
+	store, err := filestore.OpenS3(&filestore.S3{Endpoint: lake.Endpoint, Plain: true, Bucket: s3test.Bucket, Region: "here"}, nil, nil)
 	must(t, err)
 	defer store.Close()
 	for i, want := range []bool{true, false, true} {

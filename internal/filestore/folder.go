@@ -31,7 +31,7 @@ func Folders(ctx context.Context, s Store, folder string) (names []string, _ err
 	}
 	err := b.tryFor(ctx, b.readPatience, func() error {
 		names = nil
-		for o := range b.core(ctx).ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: folder + "/"}) {
+		for o := range b.core.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: folder + "/"}) {
 			if o.Err != nil {
 				return o.Err
 			}
@@ -112,7 +112,7 @@ func (b *bucket) removeBatch(ctx context.Context, keys []string, removed map[str
 	for i, key := range keys {
 		objects[i].Key = key
 	}
-	results, err := b.core(ctx).RemoveObjectsWithIter(ctx, b.name, slices.Values(objects), minio.RemoveObjectsOptions{})
+	results, err := b.core.RemoveObjectsWithIter(ctx, b.name, slices.Values(objects), minio.RemoveObjectsOptions{})
 	if err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func startPod(t *testing.T, kind string) *pod {
 		s3test.IssueKeys(w, r)
 	})}
 	var err error
-	p.Store, err = OpenS3(&S3{Endpoint: "s3.test", Plain: true, Bucket: "lake", Region: "here", PodIdentity: true}, identity, quiet, serve(t, func(w http.ResponseWriter, r *http.Request) {
+	p.Store, err = OpenS3(&S3{Endpoint: "s3.test", Plain: true, Bucket: "lake", Region: "here", PodIdentity: true}, identity, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		p.signed.Store(r.Header.Get("X-Amz-Security-Token"))
 		w.WriteHeader(http.StatusNoContent)
 	}))

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"io/fs"
 	"iter"
-	"log/slog"
 	"net/http"
 	"net/netip"
 	"net/url"
@@ -55,10 +54,9 @@ const (
 )
 
 type bucket struct {
-	hosts     hosts
+	core      *minio.Core
 	name      string
 	transport *http.Transport
-	log       *slog.Logger
 	// readPatience is S3.ReadPatience, or its default.
 	readPatience time.Duration
 	// answered is set once the service has replied to anything.
@@ -67,11 +65,11 @@ type bucket struct {
 
 // OpenS3 prepares requests to a bucket; it sends none. Redirects are never followed.
 // identity is nil on a node that may not use its pod's identity, and dial is nil for the real network.
-func OpenS3(c *S3, identity *Identity, log *slog.Logger, dial DialFunc) (Store, error) {
+func OpenS3(c *S3, identity *Identity, dial DialFunc) (Store, error) {
 	if dial == nil {
 		dial = egress.Dialer(replyWait).DialContext
 	}
-	b := &bucket{name: c.Bucket, transport: newTransport(dial), log: log, readPatience: cmp.Or(c.ReadPatience, retryTime)}
+	b := &bucket{name: c.Bucket, transport: newTransport(dial), readPatience: cmp.Or(c.ReadPatience, retryTime)}
 	o := &minio.Options{
 		Creds:  credentials.NewStaticV4(c.AccessKey, c.SecretKey, c.SessionToken),
 		Secure: !c.Plain, Region: c.Region, Transport: &readTransport{Transport: b.transport}, MaxRetries: libraryAttempts, BucketLookup: minio.BucketLookupDNS,
@@ -89,11 +87,13 @@ func OpenS3(c *S3, identity *Identity, log *slog.Logger, dial DialFunc) (Store, 
 	}
 	// Behind a proxy the dialer sees only the proxy's address.
 	if err = egress.Check(address); err == nil {
-		b.hosts, err = newHosts(c, o)
+		b.core, err = minio.NewCore(c.Endpoint, o)
 	}
 	if err != nil {
 		return nil, doriserr.Wrap(doriserr.BadProperty, err, "invalid S3 endpoint")
 	}
+	// The library prefers AWS's dual-stack hosts, which private endpoints do not cover.
+	b.core.SetS3EnableDualstack(strings.Contains(c.Endpoint, ".dualstack."))
 	return b, nil
 }
 
@@ -143,7 +143,7 @@ func (b *bucket) list(ctx context.Context, prefix string, depth int) iter.Seq2[s
 		opts := minio.ListObjectsOptions{Prefix: prefix, Recursive: strings.Count(prefix, "/") < depth}
 		for r := (retries{}); ; {
 			var err error
-			for o := range b.core(ctx).ListObjectsIter(ctx, b.name, opts) {
+			for o := range b.core.ListObjectsIter(ctx, b.name, opts) {
 				if err = o.Err; err != nil {
 					break
 				}
@@ -223,7 +223,7 @@ func (u *upload) flush(ctx context.Context) error {
 		err := u.b.try(ctx, func() (err error) {
 			begin, cancel := detached(ctx)
 			defer cancel()
-			u.id, err = u.b.core(ctx).NewMultipartUpload(begin, u.b.name, u.key, minio.PutObjectOptions{})
+			u.id, err = u.b.core.NewMultipartUpload(begin, u.b.name, u.key, minio.PutObjectOptions{})
 			return err
 		})
 		if err != nil {
@@ -233,7 +233,7 @@ func (u *upload) flush(ctx context.Context) error {
 	var part minio.ObjectPart
 	number, opts := len(u.parts)+1, minio.PutObjectPartOptions{Md5Base64: contentMD5(u.buf), DisableContentSha256: true}
 	err := u.b.try(ctx, func() (err error) {
-		part, err = u.b.core(ctx).PutObjectPart(ctx, u.b.name, u.key, u.id, number, bytes.NewReader(u.buf), int64(len(u.buf)), opts)
+		part, err = u.b.core.PutObjectPart(ctx, u.b.name, u.key, u.id, number, bytes.NewReader(u.buf), int64(len(u.buf)), opts)
 		return err
 	})
 	// The transport may still read the old buffer.
@@ -255,9 +255,9 @@ func (u *upload) Publish(ctx context.Context) error {
 		request, cancel := lingering(ctx)
 		defer cancel()
 		if u.id == "" {
-			_, err = u.b.core(ctx).PutObject(request, u.b.name, u.key, bytes.NewReader(nil), 0, contentMD5(nil), "", minio.PutObjectOptions{DisableContentSha256: true})
+			_, err = u.b.core.PutObject(request, u.b.name, u.key, bytes.NewReader(nil), 0, contentMD5(nil), "", minio.PutObjectOptions{DisableContentSha256: true})
 		} else {
-			_, err = u.b.core(ctx).CompleteMultipartUpload(request, u.b.name, u.key, u.id, u.parts, minio.PutObjectOptions{})
+			_, err = u.b.core.CompleteMultipartUpload(request, u.b.name, u.key, u.id, u.parts, minio.PutObjectOptions{})
 		}
 		return err
 	})
@@ -281,7 +281,7 @@ func (u *upload) Discard(ctx context.Context) (err error) {
 	ctx, cancel := detached(ctx)
 	defer cancel()
 	if u.id != "" && !u.published {
-		err = u.b.try(ctx, func() error { return u.b.core(ctx).AbortMultipartUpload(ctx, u.b.name, u.key, u.id) })
+		err = u.b.try(ctx, func() error { return u.b.core.AbortMultipartUpload(ctx, u.b.name, u.key, u.id) })
 		if minio.ToErrorResponse(err).Code == minio.NoSuchUpload {
 			err = nil
 		}
@@ -293,5 +293,5 @@ func (u *upload) Discard(ctx context.Context) (err error) {
 }
 
 func (b *bucket) remove(ctx context.Context, key string) error {
-	return b.try(ctx, func() error { return b.core(ctx).RemoveObject(ctx, b.name, key, minio.RemoveObjectOptions{}) })
+	return b.try(ctx, func() error { return b.core.RemoveObject(ctx, b.name, key, minio.RemoveObjectOptions{}) })
 }

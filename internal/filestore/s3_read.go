@@ -26,7 +26,7 @@ func (b *bucket) Open(ctx context.Context, key string) (File, error) {
 	err := b.tryRead(ctx, func(attempt context.Context) (err error) {
 		attempt, cancel := context.WithCancel(attempt)
 		defer cancel()
-		info, err = b.core(ctx).StatObject(attempt, b.name, key, minio.StatObjectOptions{})
+		info, err = b.core.StatObject(attempt, b.name, key, minio.StatObjectOptions{})
 		return err
 	})
 	if err == nil && info.Size < 0 {
@@ -97,7 +97,7 @@ func (d *download) request() error {
 	}
 	return d.b.tryRead(d.ctx, func(ctx context.Context) error {
 		ctx, cancel := context.WithCancel(ctx)
-		body, info, header, err := d.b.core(d.ctx).GetObject(ctx, d.b.name, d.key, opts)
+		body, info, header, err := d.b.core.GetObject(ctx, d.b.name, d.key, opts)
 		if err != nil {
 			cancel()
 			if d.assumed && minio.ToErrorResponse(err).Code == "InvalidRange" {

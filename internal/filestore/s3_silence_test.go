@@ -83,7 +83,7 @@ func TestARepeatedReadGetsANewConnection(t *testing.T) {
 			time.Sleep(time.Millisecond)
 			row(w, r)
 		})
-		s, err := OpenS3(&S3{Endpoint: "s3.test", Plain: true, Bucket: "lake", Region: "here"}, nil, quiet, func(ctx context.Context, network, address string) (net.Conn, error) {
+		s, err := OpenS3(&S3{Endpoint: "s3.test", Plain: true, Bucket: "lake", Region: "here"}, nil, func(ctx context.Context, network, address string) (net.Conn, error) {
 			if cut.Load() {
 				return fresh(ctx, network, address)
 			}

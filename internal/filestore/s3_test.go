@@ -46,7 +46,7 @@ func serve(t *testing.T, handle http.HandlerFunc) DialFunc {
 
 // served is a bucket whose requests reach a handler without a network.
 func served(t *testing.T, handle http.HandlerFunc) Store {
-	s, err := OpenS3(&S3{Endpoint: "s3.test", Plain: true, PathStyle: true, Bucket: "lake", Region: "here"}, nil, quiet, serve(t, handle))
+	s, err := OpenS3(&S3{Endpoint: "s3.test", Plain: true, PathStyle: true, Bucket: "lake", Region: "here"}, nil, serve(t, handle))
 	check(t, err)
 	t.Cleanup(func() { s.Close() })
 	return s
@@ -320,12 +320,12 @@ func TestWhereRequestsGo(t *testing.T) {
 		{"s3.eu-west-1.amazonaws.com", "lake", "https://lake.s3.eu-west-1.amazonaws.com/f"},
 		{"s3.dualstack.eu-west-1.amazonaws.com", "lake", "https://lake.s3.dualstack.eu-west-1.amazonaws.com/f"},
 	} {
-		s, err := OpenS3(&S3{Endpoint: tt[0], Bucket: tt[1], Region: "eu-west-1", AccessKey: "a", SecretKey: "s"}, nil, quiet, func(context.Context, string, string) (net.Conn, error) {
+		s, err := OpenS3(&S3{Endpoint: tt[0], Bucket: tt[1], Region: "eu-west-1", AccessKey: "a", SecretKey: "s"}, nil, func(context.Context, string, string) (net.Conn, error) {
 			return nil, net.ErrClosed
 		})
 		check(t, err)
 		// This makes the URL of a request, and sends none.
-		if u, err := s.(*bucket).hosts.named.PresignedGetObject(t.Context(), tt[1], "f", time.Hour, nil); !strings.HasPrefix(fmt.Sprint(u), tt[2]) {
+		if u, err := s.(*bucket).core.PresignedGetObject(t.Context(), tt[1], "f", time.Hour, nil); !strings.HasPrefix(fmt.Sprint(u), tt[2]) {
 			t.Errorf("%s: %v, %v", tt, u, err)
 		}
 	}

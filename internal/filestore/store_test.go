@@ -23,7 +23,7 @@ func check(t *testing.T, errs ...error) {
 }
 
 func openS3(t *testing.T, srv *s3test.Server) Store {
-	s, err := OpenS3(&S3{Endpoint: srv.Endpoint, Plain: true, Bucket: s3test.Bucket, Region: "here"}, nil, quiet, nil)
+	s, err := OpenS3(&S3{Endpoint: srv.Endpoint, Plain: true, Bucket: s3test.Bucket, Region: "here"}, nil, nil)
 	check(t, err)
 	t.Cleanup(func() { s.Close() })
 	return s

@@ -76,7 +76,7 @@ func enter(ctx context.Context, slots *share.Queue) (leave func(), err error) {
 func (s *Service) open(l *Location) (filestore.Store, error) {
 	switch {
 	case l.S3 != nil:
-		return filestore.OpenS3(l.S3, s.identity, s.Logger, s.Dial)
+		return filestore.OpenS3(l.S3, s.identity, s.Dial)
 	case s.Directory == "":
 		return nil, doriserr.New(doriserr.Analysis, "backend %s allows no local files: set user_files_secure_path in its be.conf", s.Host)
 	}
