@@ -325,22 +325,3 @@ func (s *request) checkColdRewrite(ctx context.Context, t, def *meta.Table, dist
 	}
 	return nil
 }
-
-// policyOfNewDatabase only warns of a policy that it cannot set, since earlier releases ignored the property.
-func (s *request) policyOfNewDatabase(st *ddl.CreateDatabase) (policy string) {
-	if st.StoragePolicy == "" {
-		return ""
-	}
-	var err error
-	s.Catalog.View(func(state *meta.State) {
-		_, err = state.StoragePolicy(st.StoragePolicy)
-		if db := state.DatabaseByName(st.Name); err == nil && db != nil && db.StoragePolicy != st.StoragePolicy {
-			err = fmt.Errorf("database %s exists", st.Name)
-		}
-	})
-	if err != nil {
-		s.user.Warn("the storage_policy is ignored until you set it with ALTER DATABASE ... SET PROPERTIES: " + err.Error())
-		return ""
-	}
-	return st.StoragePolicy
-}

@@ -127,17 +127,9 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 			return nil, access.ErrSchemaTable
 		}
 		s.user.Warnings = append(s.user.Warnings, st.Lost...)
-		s.warnOfUnsetTTL(st)
-		c := &meta.CreateDatabase{Name: st.Name, IfNotExists: st.IfNotExists, TTL: st.TTL}
-		s.Catalog.View(func(state *meta.State) {
-			if err := state.MayPropose(c); err != nil && c.TTL != "" { // the cluster's upgrade is not finished
-				s.user.Warn(ddl.IgnoredTTL(err))
-				c.TTL = ""
-			}
-		})
-		s.warnOfDatabaseTTL(c.TTL)
-		c.StoragePolicy = s.policyOfNewDatabase(st)
-		return c, ddl.CheckDatabaseName(st.Name)
+		s.warnOfUnsetProperties(st)
+		s.warnOfDatabaseTTL(st.TTL)
+		return &meta.CreateDatabase{Name: st.Name, IfNotExists: st.IfNotExists, TTL: st.TTL, StoragePolicy: st.StoragePolicy}, ddl.CheckDatabaseName(st.Name)
 	case *ddl.DropDatabase:
 		s.warnOfDroppedDatabase(st)
 		return &meta.DropDatabase{Name: st.Name, IfExists: st.IfExists, Force: st.Force}, s.checkDropOfQuota(st.Name)

@@ -27,10 +27,11 @@ func (s *request) warnOfDatabaseTTL(ttl string) {
 	s.warnOfBudget(t, "the tables that direct writes create")
 }
 
-// warnOfUnsetTTL is for a database that a sender has created first.
-func (s *request) warnOfUnsetTTL(st *ddl.CreateDatabase) {
-	if db, _ := s.Catalog.Database(st.Name); db != nil && st.TTL != "" && db.TTL != st.TTL {
-		s.user.Warn("database " + st.Name + " exists, and its ttl is unchanged: use ALTER DATABASE ... SET PROPERTIES")
+// warnOfUnsetProperties is for a database that a sender has created first.
+func (s *request) warnOfUnsetProperties(st *ddl.CreateDatabase) {
+	db, _ := s.Catalog.Database(st.Name)
+	if db != nil && (st.TTL != "" && db.TTL != st.TTL || st.StoragePolicy != "" && db.StoragePolicy != st.StoragePolicy) {
+		s.user.Warn("database " + st.Name + " exists, and its properties are unchanged: use ALTER DATABASE ... SET PROPERTIES")
 	}
 }
 

@@ -16,22 +16,15 @@ func (p *parser) databaseOptions(s *CreateDatabase) {
 		s.Lost = nil
 	}
 	for _, kv := range p.optionalProperties() {
-		switch ttl, err := prop.ParseTTL(kv.Value); {
+		switch {
 		case isStoragePolicy(kv):
 			s.StoragePolicy = strings.TrimSpace(kv.Value)
-		case !prop.IsTTL(kv):
-			s.Lost = append(s.Lost, "database property "+token.Shown([]byte(kv.Key))+" is ignored: set properties on each table")
-		case err != nil:
-			s.Lost = append(s.Lost, IgnoredTTL(err))
+		case prop.IsTTL(kv):
+			s.TTL = p.ttl(kv)
 		default:
-			s.TTL = ttl
+			s.Lost = append(s.Lost, "database property "+token.Shown([]byte(kv.Key))+" is ignored: set properties on each table")
 		}
 	}
-}
-
-// IgnoredTTL is the warning of a CREATE DATABASE whose ttl cannot be set.
-func IgnoredTTL(why error) string {
-	return "the database has no ttl until you set one with ALTER DATABASE ... SET PROPERTIES: " + why.Error()
 }
 
 func (p *parser) alterDatabase() Statement {

@@ -2,11 +2,8 @@ package testcluster
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
-
-	"dorisgo/meta"
 )
 
 // retain runs rounds of retention until one succeeds and leaves a table as it is. A round does nothing
@@ -105,17 +102,4 @@ func TestTTL(t *testing.T) {
 		t.Errorf("%d partitions have expired, want each of 7 once", n)
 	}
 	s.eventually(time.Minute, "SELECT v FROM d.seen$history ORDER BY v", "29", "32", "32", "300")
-}
-
-// TestTTLOfADatabaseDuringAnUpgrade: earlier releases ignore the property, so their programs may have it.
-func TestTTLOfADatabaseDuringAnUpgrade(t *testing.T) {
-	known := meta.FeatureLevel
-	t.Cleanup(func() { meta.FeatureLevel = known })
-	meta.FeatureLevel = 3
-	s := connect(t, start(t, 1, 0), 0)
-	s.exec(`CREATE DATABASE d PROPERTIES ("ttl" = "30d")`)
-	if warnings, err := s.rows("SHOW WARNINGS"); !strings.Contains(fmt.Sprint(warnings), "needs feature level 4") {
-		t.Errorf("%v, %v", warnings, err)
-	}
-	s.want("SHOW CREATE DATABASE d", "d,CREATE DATABASE `d`")
 }
