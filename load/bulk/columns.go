@@ -147,7 +147,7 @@ func (c *Columns) parse(d *document, text []byte, now int64) bool {
 	if c.fillsTime() && c.lacksColumn(&d.stamp) {
 		c.unplaced--
 	}
-	if c.messageAt >= 0 && !d.messageStays && c.lacksColumn(&d.message) {
+	if c.messageAt >= 0 && c.lacksColumn(&d.message) {
 		c.unplaced--
 	}
 	c.whole, c.hasMessage = c.unplaced == 0, d.message.value != nil

@@ -156,7 +156,7 @@ func (d *decoder) undated(index []byte) []byte {
 	return index[:at[0]]
 }
 
-// hasDailyTables reports whether earlier indexes of a name have each got a table, as they did in release 0.4.0.
+// hasDailyTables reports whether earlier indexes of a name have each got a table. Later days must not go elsewhere.
 func (d *decoder) hasDailyTables(name string) bool {
 	if d.daily == nil && d.b.Stored != nil {
 		d.daily = map[string]bool{}

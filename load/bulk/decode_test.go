@@ -40,7 +40,7 @@ var examples = []struct{ body, want string }{
 	{index + `{"message":"a\n\"b\"","x":1}`, "logs" + arrived + " message=a\n\"b\" doc={\"x\":1}"},
 	{index + `{"msg":"c", "log" : "b" , "message":{}}`, "logs" + arrived + ` message=b doc={"msg":"c" , "message":{}}`},
 	{index + `{"log":{"offset":1},"message":""}`, "logs" + arrived + ` message= doc={"log":{"offset":1}}`},
-	{index + `{"Log":"l","MESSAGE":"m"}`, "logs" + arrived + ` message=m doc={"Log":"l","MESSAGE":"m"}`},
+	{index + `{"Log":"l","MESSAGE":"m"}`, "logs" + arrived + ` message=m doc={"Log":"l"}`},
 	{index + `{"Message":"a","msg":"m","LOG":"b"}`, "logs" + arrived + ` message=m doc={"Message":"a","LOG":"b"}`},
 	{index + `{ "msg":"m" }`, "logs" + arrived + " message=m doc={}"},
 
@@ -164,7 +164,7 @@ func wantOnlyMessageMoved(t *testing.T, sent string, doc []byte, moved bool) {
 	if json.Unmarshal([]byte(sent), &want) != nil || json.Unmarshal(doc, &got) != nil || !value.ValidJSON(doc) {
 		t.Fatalf("%q became %q", sent, doc)
 	}
-	isMessage := func(key string, _ json.RawMessage) bool { return moved && slices.Contains(messageKeys, key) }
+	isMessage := func(key string, _ json.RawMessage) bool { return moved && messageRank([]byte(key)) != noMessage }
 	maps.DeleteFunc(want, isMessage)
 	maps.DeleteFunc(got, isMessage)
 	if !reflect.DeepEqual(got, want) {

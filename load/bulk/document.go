@@ -77,8 +77,6 @@ func sameToken(a, b []byte) bool { return len(a) > 0 && len(b) > 0 && &a[0] == &
 type document struct {
 	text    []byte
 	message member
-	// messageStays is for a name in another case. Programs read such a field from doc, where releases up to 0.5.0 left it.
-	messageStays bool
 	// stamp has no value if micros is the time of arrival. doubtful is a field named time that was not taken.
 	stamp    member
 	doubtful []byte
@@ -107,7 +105,7 @@ func (d *document) parse(text []byte, now int64, c *Columns) bool {
 			}
 		default:
 			if i := messageRank(m.name); i < rank && m.value[0] == '"' {
-				rank, d.message, d.messageStays = i, m, i >= len(messageKeys)
+				rank, d.message = i, m
 			}
 		}
 		if c != nil {
@@ -121,11 +119,8 @@ func (d *document) parse(text []byte, now int64, c *Columns) bool {
 	return ok
 }
 
-// appendRest appends the document without its message and that member's comma, unless the message stays.
+// appendRest appends the document without its message and that member's comma.
 func (d *document) appendRest(dst []byte) []byte {
-	if d.messageStays {
-		return append(dst, d.text...)
-	}
 	m := &d.message
 	before, after := d.text[:cap(d.text)-cap(m.key)], d.text[cap(d.text)-cap(m.value)+len(m.value):]
 	before, cut := bytes.CutSuffix(bytes.TrimSpace(before), []byte(","))

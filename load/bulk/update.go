@@ -104,7 +104,7 @@ func (c *Columns) merge(d *document, old, fields [][]byte) {
 			c.tokens[i] = appendMerged(nil, stored, c.tokens[i])
 		}
 	}
-	if c.docAt >= 0 || d.message.value == nil || d.messageStays { // without doc, a new message has no other place than the old one's
+	if c.docAt >= 0 || d.message.value == nil { // without doc, a new message has no other place than the old one's
 		d.parse(appendMerged(nil, c.original(old), d.text), d.micros, nil)
 	}
 	if c.docAt >= 0 {
