@@ -1,7 +1,6 @@
 package be
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -97,7 +96,7 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, reports *repl
 	reply, err := peer.Ask(ctx, n.cfg.Leader, fepb.FrontendClient.Heartbeat, r)
 	if err == nil {
 		// The lease counts from when the heartbeat was sent, so it ends before the leader can take this backend for dead.
-		n.Catalog.Renew(reply.CatalogIndex, at.Add(cmp.Or(time.Duration(reply.DeadAfterMs)*time.Millisecond, usualDeadAfter)))
+		n.Catalog.Renew(reply.CatalogIndex, at.Add(time.Duration(reply.DeadAfterMs)*time.Millisecond))
 		n.noteReply(reply)
 		n.leaving.observe(reply, n.log)
 		n.setFeatureLevel(reply.FeatureLevel)
@@ -125,9 +124,6 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, reports *repl
 	}
 	return err
 }
-
-// usualDeadAfter applies under a leader of 0.6.0, whose replies have no DeadAfterMs.
-const usualDeadAfter = 5 * time.Second
 
 func (n *Node) beatTimeout() time.Duration { return max(5*n.cfg.Heartbeat, 5*time.Second) }
 

@@ -74,8 +74,6 @@ type FE struct {
 	MaxPrepared    Int `key:"max_prepared_stmt_count" default:"1000000" range:"1..100000000" doc:"maximum number of prepared statements, over all connections"`
 	StatementMem   Int `key:"mysql_statement_mem_limit" default:"1073741824" range:"16777216..1099511627776" mutable:"true" doc:"memory that all MySQL connections together may use for packets and variables over 16 KiB, prepared statements, open transactions and PromQL queries, in bytes. Statements that need more are refused. The default is capped at a third of the machine's memory, or of a standalone's mem_limit"`
 
-	Pollers Int `key:"mysql_pollers" default:"0" range:"-1..1024" doc:"has no effect: each connection has a goroutine of its own"`
-
 	_ struct{} `section:"Group commit"`
 
 	IntervalMs   Int  `key:"group_commit_interval_ms_default_value" default:"10000" range:"1..2147483647" auto:"true" mutable:"true" doc:"group_commit_interval_ms of new tables that do not set it: a number of milliseconds, or [auto](group-commit.md#choose-an-interval). Set the same value on every frontend"`

@@ -7,9 +7,6 @@ import (
 	"io"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"dorisgo/direct"
 	"dorisgo/doriserr"
 	"dorisgo/internal/buffer"
@@ -183,10 +180,7 @@ func (n *Node) streamDirect(ctx context.Context, be *meta.Backend, h *bepb.Direc
 	if err == nil {
 		reply, err = stream.Recv()
 	}
-	switch {
-	case status.Code(err) == codes.Unimplemented:
-		return nil, doriserr.New(doriserr.NoBackend, "backend %d is of an older release: finish the upgrade", be.ID)
-	case err != nil: // the backend's own refusals are replies
+	if err != nil { // the backend's own refusals are replies
 		return nil, doriserr.New(doriserr.Unknown, "cannot pass the request on to backend %d: %s", be.ID, doriserr.FromStatus(err))
 	}
 	return reply, nil

@@ -116,7 +116,7 @@ func (o *BackupOrder) Run(ctx context.Context, c *client.Conn, progress io.Write
 			state = err.Error()
 		case job == nil:
 			return nil, fmt.Errorf("the cluster no longer remembers the job of snapshot %s", o.Snapshot)
-		case job["State"] == "FINISHED" && failure != nil: // under the leader of an older release
+		case job["State"] == "FINISHED" && failure != nil: // under a leader of 0.8.0
 			return nil, failure
 		case job["State"] == "FINISHED":
 			return &BackupJob{job.number("JobId"), o.Snapshot, o.DB, job["CreateTime"], job["FinishedTime"]}, nil

@@ -227,7 +227,7 @@ func DropBackend(ctx context.Context, c *client.Conn, which string) (*Backend, e
 	return b, err
 }
 
-// Losses says what DropBackend would give up. Frontends of 0.2.0 and before name nothing.
+// Losses says what DropBackend would give up.
 func Losses(ctx context.Context, c *client.Conn, which string) ([]string, error) {
 	losses, _, err := CheckDrop(ctx, c, which)
 	return losses, err

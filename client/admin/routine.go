@@ -30,9 +30,6 @@ type RoutineLoad struct {
 func RoutineLoads(ctx context.Context, c Runner) ([]RoutineLoad, error) {
 	rows, err := ask(ctx, c, "SHOW ROUTINE LOAD")
 	jobs := []RoutineLoad{}
-	if err != nil && strings.Contains(err.Error(), "is not supported") { // by an earlier release
-		return jobs, nil
-	}
 	for _, r := range rows {
 		var cells struct {
 			Topic                 string

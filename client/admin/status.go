@@ -73,15 +73,11 @@ func Look(ctx context.Context, c Runner) (*Status, error) {
 		return nil, err
 	}
 	for _, r := range rows {
-		h := Health{
+		s.Databases = append(s.Databases, Health{
 			DB: r["DbName"], Tablets: r.number("TabletNum"), Healthy: r.number("HealthyNum"), Missing: r.number("ReplicaMissingNum"),
 			Behind: r.number("VersionIncompleteNum"), Moving: r.number("ReplicaRelocatingNum"), Unreadable: r.number("UnrecoverableNum"),
 			Unavailable: r.number("UnavailableNum"), AtRisk: r.number("AtRiskNum"),
-		}
-		if r["AtRiskNum"] == "" { // the leader is of 0.7.0 or older
-			h.AtRisk = h.Missing + h.Behind
-		}
-		s.Databases = append(s.Databases, h)
+		})
 	}
 	rows, err = ask(ctx, c, "SHOW PROC '/cluster_balance/running_tablets'")
 	if err != nil {
@@ -92,19 +88,17 @@ func Look(ctx context.Context, c Runner) (*Status, error) {
 		s.Repairs = append(s.Repairs, Repair{r.number("TabletId"), r.number("SrcBe"), r.number("DestBe")})
 	}
 	found, err := ask(ctx, c, "SHOW PROC '/cluster_health/problems'")
-	// The frontend, or the leader that it asks, may be of a release without this list.
-	if err != nil && !strings.Contains(err.Error(), "is not supported") {
+	if err != nil {
 		return nil, err
 	}
 	rows, err = ask(ctx, c, "SHOW PROC '/cluster_health/notices'")
-	if err != nil && !strings.Contains(err.Error(), "is not supported") {
+	if err != nil {
 		return nil, err
 	}
 	for _, r := range rows {
 		s.Notices = append(s.Notices, Problem{r["Notice"], r["Cure"]})
 	}
 	var lost []Txn
-	err = nil
 	if slices.ContainsFunc(s.Frontends, func(f Frontend) bool { return f.Leads }) { // nobody else knows
 		if s.RoutineLoads, err = RoutineLoads(ctx, c); err != nil {
 			return nil, err

@@ -45,7 +45,7 @@ func (s *Status) availability(found []row) Availability {
 		return a
 	}
 	all := s.allTablets()
-	unavailable := max(all.Unavailable, all.Unreadable) // a leader of 0.7.0 counts only the latter
+	unavailable := all.Unavailable
 	a.Unavailable = &unavailable
 	a.UnderReplicated = new(max(0, all.Tablets-all.Healthy-all.Moving-unavailable))
 	if !slices.ContainsFunc(s.Backends, func(b Backend) bool { return b.Alive }) {

@@ -120,28 +120,6 @@ func TestNoLeader(t *testing.T) {
 	}
 }
 
-// withoutProblems is a frontend that has no rows for any SHOW, and fails that of the problems.
-type withoutProblems struct{ err error }
-
-func (w withoutProblems) Run(_ context.Context, stmt string) (*client.Result, error) {
-	if strings.Contains(stmt, "/problems") {
-		return nil, w.err
-	}
-	return &client.Result{}, nil
-}
-
-// TestLookAtAnOlderFrontend: it has no list of problems. Any other failure is not passed over.
-func TestLookAtAnOlderFrontend(t *testing.T) {
-	for text, fails := range map[string]bool{
-		"Error 1235 (42000): SHOW PROC '/cluster_health/problems' is not supported, the paths are /backends": false,
-		"invalid connection": true,
-	} {
-		if _, err := Look(t.Context(), withoutProblems{errors.New(text)}); (err != nil) != fails {
-			t.Errorf("%s: %v", text, err)
-		}
-	}
-}
-
 // leaderThatFails is a leader that cannot list the databases, in which Look searches for lost rows.
 type leaderThatFails struct{ err error }
 

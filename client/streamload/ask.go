@@ -122,7 +122,7 @@ func (c *Client) MySQLAddress(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if data.QueryPort == 0 {
-		return "", errors.New("the frontend does not tell it: the login is wrong, or it is of an older release")
+		return "", errors.New("the frontend does not tell it: the login is wrong")
 	}
 	return net.JoinHostPort(c.bases[c.next.Load()].Hostname(), strconv.Itoa(data.QueryPort)), nil
 }

@@ -37,9 +37,6 @@ func TestEveryKeyIsRead(t *testing.T) {
 			if _, apart := clusterOnlyKeys[key]; key == "" || apart {
 				continue
 			}
-			if key == "mysql_pollers" { // accepted for old configurations, without effect
-				continue
-			}
 			// What ADMIN SET shares through the log is read by its name.
 			read := regexp.MustCompile(`\b(c|fc|bc|cfg\.FE)\.` + f.Name + `\b`)
 			if !read.Match(source) && !read.Match(shared) && !slices.Contains(meta.ConfigKeys, key) {

@@ -8,9 +8,6 @@ import (
 	"strconv"
 	"sync"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
@@ -81,10 +78,7 @@ func (t *Trash) ask(ctx context.Context, via TrashKeepers, r *bepb.TrashRequest)
 		reply, err = via.Trash(ctx, t.Backend, r)
 		t.Roots = reply.GetRoots()
 	}
-	switch {
-	case status.Code(err) == codes.Unimplemented:
-		err = errors.New("its release is too old for that, upgrade it")
-	case doriserr.Is(err, doriserr.Unknown), doriserr.Is(err, doriserr.Timeout), doriserr.Is(err, doriserr.NoBackend):
+	if doriserr.Is(err, doriserr.Unknown) || doriserr.Is(err, doriserr.Timeout) || doriserr.Is(err, doriserr.NoBackend) {
 		err = errors.New("it does not answer") // the text of a connection's error tells a user nothing
 	}
 	if err != nil {

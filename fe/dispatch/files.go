@@ -9,9 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/query/plan"
@@ -275,9 +272,6 @@ func (d *Dispatcher) pinElsewhere(f *pinFailover, t *meta.Table, c *pinCall) boo
 		f.doubted = append(f.doubted, id)
 	case placed:
 		f.failedOnce = append(f.failedOnce, id)
-	case status.Code(c.err) == codes.Unimplemented:
-		place = doriserr.Place{BackendID: id}
-		f.last = doriserr.New(doriserr.Unsupported, "backend %d (%s) is too old to offer the files of table %s: upgrade it", id, c.be.Host, t.Name)
 	case unreachable(c.err):
 		place = doriserr.Place{BackendID: id}
 		f.last = doriserr.New(doriserr.NoBackend, "the files of table %s cannot be listed: backend %d (%s) failed: %s", t.Name, id, c.be.Host, c.err)
@@ -310,7 +304,7 @@ func (d *Dispatcher) RenewFiles(ctx context.Context, user string, tableID int64,
 			defer mu.Unlock()
 			if err == nil && reply.KeepMs != nil {
 				keeps = append(keeps, *reply.KeepMs)
-			} else if err != nil && status.Code(err) != codes.Unimplemented {
+			} else if err != nil {
 				failure = doriserr.New(doriserr.NoBackend, "backend %d (%s) cannot renew the files of table %d: %s", be.ID, be.Host, tableID, err)
 			}
 		})

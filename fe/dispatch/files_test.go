@@ -194,7 +194,6 @@ func TestPinsFailOver(t *testing.T) {
 		text  string
 	}{
 		"dead":    {fail: always(status.Error(codes.Unavailable, "refused")), kind: doriserr.NoBackend, text: "failed: refused"},
-		"of 0.2":  {fail: always(status.Error(codes.Unimplemented, "unknown method")), kind: doriserr.Unsupported, text: "too old to offer the files of table f"},
 		"behind":  {fail: onTablet(doriserr.NotPublished), kind: doriserr.NotPublished, text: "no luck"},
 		"damaged": {fail: onTablet(doriserr.VersionGone), kind: doriserr.VersionGone, text: "no luck"},
 		"hangs": {
@@ -247,12 +246,9 @@ func TestRenewFiles(t *testing.T) {
 		'1': func() (*bepb.RenewFilesReply, error) { return &bepb.RenewFilesReply{KeepMs: new(int64(1000))}, nil },
 		'2': func() (*bepb.RenewFilesReply, error) { return &bepb.RenewFilesReply{KeepMs: new(int64(2000))}, nil },
 		'-': func() (*bepb.RenewFilesReply, error) { return &bepb.RenewFilesReply{}, nil },
-		'o': func() (*bepb.RenewFilesReply, error) {
-			return nil, doriserr.FromStatus(status.Error(codes.Unimplemented, ""))
-		},
 		'x': func() (*bepb.RenewFilesReply, error) { return nil, doriserr.New(doriserr.Unknown, "refused") },
 	}
-	for backends, want := range map[string]string{"21-": "1s", "2xo": "2s", "--o": "no longer pinned", "-x-": "cannot renew"} {
+	for backends, want := range map[string]string{"21-": "1s", "2x-": "2s", "---": "no longer pinned", "-x-": "cannot renew"} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newPinWorld(t)
 			w.renew = func(be int64) (*bepb.RenewFilesReply, error) {

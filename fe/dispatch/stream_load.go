@@ -24,8 +24,6 @@ func (d *Dispatcher) StreamLoad(ctx context.Context, head *bepb.LoadDataHead, bo
 		return nil, err
 	case reply.Answer != nil:
 		return reply.Answer, nil
-	case !reply.StreamLoad:
-		return nil, doriserr.New(doriserr.Unsupported, "backend %d is of an older release: finish the upgrade, or use dorisgo load", be.ID)
 	}
 	// io.EOF is a backend that has answered before the end of the body.
 	if _, err := io.Copy(bodyWriter{stream}, body); err == nil {

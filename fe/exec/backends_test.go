@@ -122,15 +122,15 @@ func TestWhatIsLostWithABackend(t *testing.T) {
 	}
 }
 
-// TestTrashOfAnOlderBackend: only a statement that names it fails.
-func TestTrashOfAnOlderBackend(t *testing.T) {
+// TestTrashOfASilentBackend: only a statement that names it fails.
+func TestTrashOfASilentBackend(t *testing.T) {
 	_, tb, run := replicatedThrough(t, 3)
 	for _, stmt := range []string{"SHOW TRASH", "ADMIN CLEAN TRASH"} {
-		if got := shown(tb, must(t, run, stmt, "SHOW WARNINGS"), "Message"); strings.Count(got, "too old") != 3 {
+		if got := shown(tb, must(t, run, stmt, "SHOW WARNINGS"), "Message"); strings.Count(got, "does not answer") != 3 {
 			t.Errorf("%s warns %q", stmt, got)
 		}
 		_, err := run(fmt.Sprintf("%s ON ('%d')", stmt, tb.Partitions[0].Tablets[0].Replicas[0].BackendID))
-		if err == nil || !strings.Contains(err.Error(), "too old") {
+		if err == nil || !strings.Contains(err.Error(), "does not answer") {
 			t.Errorf("%s ON: %v", stmt, err)
 		}
 	}

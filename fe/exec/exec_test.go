@@ -12,8 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/block"
@@ -121,7 +119,7 @@ func (w *world) AwaitCatalog(_ context.Context, be *meta.Backend, index uint64) 
 }
 
 func (w *world) Trash(_ context.Context, _ *meta.Backend, _ *bepb.TrashRequest) (*bepb.TrashReply, error) {
-	return nil, doriserr.FromStatus(status.Error(codes.Unimplemented, "as a backend of 0.3.0 answers"))
+	return nil, doriserr.New(doriserr.Unknown, "connection refused")
 }
 
 func (w *world) Groups(context.Context, *meta.Backend, *bepb.GroupsRequest) (*bepb.GroupsReply, error) {

@@ -103,7 +103,7 @@ func (k *Keeper) surelyLocal(m *measurement) (parts []*meta.Partition, doubt err
 		c, measured := m.of[p.ID]
 		mayBeCold := !c.local && m.table.PolicyOf(p) != ""
 		if mayBeCold && measured {
-			doubt = fmt.Errorf("partition.retention_bytes leaves out partition %s, which has just cooled or is on a backend of release 0.6.0: upgrade such backends", p.Name)
+			doubt = fmt.Errorf("partition.retention_bytes leaves out partition %s, which has just cooled", p.Name)
 		}
 		return mayBeCold
 	})

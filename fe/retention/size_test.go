@@ -35,10 +35,6 @@ func TestColdPartitionsAreSpared(t *testing.T) {
 	}{
 		{name: "reported", reported: true, left: all, status: "erases no cold partition"},
 		{name: "true answers", left: all, status: "has just cooled"},
-		{name: "backends that count their objects", left: all, status: "upgrade such backends", edit: func(_ int, a *answer) error {
-			a.Local, a.Bytes = false, 1<<30
-			return nil
-		}},
 		{name: "a smaller replica that has not cooled", left: all, status: "has just cooled", edit: func(backend int, a *answer) error {
 			if backend == 0 {
 				a.Local, a.Bytes = true, a.Bytes-1

@@ -53,7 +53,7 @@ const (
 	// noAnswer is all that a dialer with another token can know.
 	noAnswer  = "the node there hung up without an answer: set cluster_token alike on every node"
 	rightPort = "a frontend takes calls on rpc_port, a backend on be_port"
-	// noService is how a dialer recognizes a node of an older release, so the text must stay.
+	// noService is how DialRelay recognizes a backend of 0.8.0, so the text must stay.
 	noService = "there is no service %q on that port"
 	noTLS     = "the cluster encrypts all connections between nodes, and this node does not: start a newer build"
 )

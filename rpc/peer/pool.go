@@ -45,10 +45,8 @@ type Pool struct {
 	// dialled has the last connection to each service.
 	dialled map[service]net.Conn
 	// met are the UUIDs of frontends by the address at which they were last found.
-	met map[string]string
-	// older has until when a peer is pinged by gRPC.
-	older map[Node]time.Time
-	done  bool
+	met  map[string]string
+	done bool
 }
 
 // service is one that a peer offers.
@@ -62,7 +60,7 @@ type service struct {
 func NewPool(self *Self, pipes *Pipes) *Pool {
 	return &Pool{
 		self: self, pipes: pipes, conns: map[service]*grpc.ClientConn{}, calls: map[service]*Calls{}, dialled: map[service]net.Conn{},
-		met: map[string]string{}, older: map[Node]time.Time{},
+		met: map[string]string{},
 	}
 }
 

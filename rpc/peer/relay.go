@@ -2,7 +2,9 @@ package peer
 
 import (
 	"context"
+	"fmt"
 	"net"
+	"strings"
 )
 
 // relayService carries the HTTP requests that a node passes on to a backend, which therefore are encrypted and
@@ -25,7 +27,7 @@ func (sharedListener) Close() error { return nil }
 // public, its address for clients.
 func (p *Pool) DialRelay(ctx context.Context, n Node, public string) (net.Conn, error) {
 	conn, _, err := p.self.dial(ctx, service{n, relayService}, p.connector(n))
-	if !lacksService(err, relayService) {
+	if err == nil || !strings.Contains(err.Error(), fmt.Sprintf(noService, relayService)) {
 		return conn, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialTime)
