@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/go-sql-driver/mysql"
+
+	"dorisgo/doriserr"
 )
 
 // answerTimeout is how long a frontend may take to let somebody in, before the next one is
@@ -64,18 +66,6 @@ type UnreachableError struct {
 	reasons []string
 }
 
-// Refusal is a frontend's reason for accepting no logins.
-type Refusal struct {
-	// Frontend is its host and MySQL port.
-	Frontend string
-	Message  string
-	// Nodes is admin.Nodes in JSON. It is empty without Address.WantsNodes and the password of a user who may see them.
-	Nodes string
-}
-
-// NodesMark precedes Refusal.Nodes in the text of a frontend's error.
-const NodesMark = "\nnodes: "
-
 func (e UnreachableError) Error() string {
 	if e.Full {
 		return "no frontend has a connection left: " + strings.Join(e.reasons, "; ")
@@ -86,9 +76,6 @@ func (e UnreachableError) Error() string {
 // The error numbers of a frontend that has no connection left for a user, and of an account that is locked or whose
 // password has expired.
 var fullCodes, accountCodes = []uint16{1040, 1203}, []uint16{1862, 3118, 3955}
-
-// unreadyCode is the error number of a frontend that serves no clients.
-const unreadyCode = 1053
 
 // Connect opens a session of the first frontend that lets somebody in. A wrong password or
 // database is as wrong on the others.
@@ -112,10 +99,10 @@ func Connect(ctx context.Context, frontends []Address) (*Conn, error) {
 		none.Full = none.Full || full
 		none.Refused = none.Refused || ok
 		frontend := net.JoinHostPort(a.Host, strconv.Itoa(a.Port))
-		if ok && refused.Number == unreadyCode {
-			message, nodes, _ := strings.Cut(refused.Message, NodesMark)
-			refused.Message = message
-			none.Unready = append(none.Unready, Refusal{frontend, message, nodes})
+		if Is(err, doriserr.Stopping) || Is(err, doriserr.Outage) {
+			r := refusalOf(frontend, refused)
+			none.Unready = append(none.Unready, r)
+			refused.Message = r.Message
 		}
 		none.reasons = append(none.reasons, frontend+": "+whyNoSession(err))
 	}
@@ -150,8 +137,12 @@ func connect(ctx context.Context, a Address) (*Conn, error) {
 	return &Conn{Conn: c, Address: a, pool: pool}, nil
 }
 
-// WrongLogin reports whether an error is about the user or its password.
-func WrongLogin(err error) bool {
+// Is reports whether a frontend has answered with the code of a kind. Many kinds share the code 1105, and cannot be told apart.
+func Is(err error, kind doriserr.Kind) bool {
+	code, _ := kind.MySQL()
 	refused, ok := errors.AsType[*mysql.MySQLError](err)
-	return ok && refused.Number == 1045
+	return ok && refused.Number == code
 }
+
+// WrongLogin reports whether an error is about the user or its password.
+func WrongLogin(err error) bool { return Is(err, doriserr.AccessDenied) }

@@ -27,8 +27,8 @@ type Address struct {
 	Params map[string]string
 	// AllowExpired logs in with an expired password too. Such a session can only set a new one.
 	AllowExpired bool
-	// WantsNodes asks a frontend that serves no clients for Refusal.Nodes.
-	WantsNodes bool
+	// WantsOutage asks a frontend that serves no clients for a whole Refusal.
+	WantsOutage bool
 }
 
 // Open returns a pool of connections to the address.
@@ -44,8 +44,8 @@ func Open(a Address) (*sql.DB, error) {
 	if a.AllowExpired {
 		attributes = append(attributes, "handles_expired_password:1")
 	}
-	if a.WantsNodes {
-		attributes = append(attributes, "wants_nodes:1")
+	if a.WantsOutage {
+		attributes = append(attributes, "wants_outage:1")
 	}
 	c.ConnectionAttributes = strings.Join(attributes, ",")
 	c.Logger = &mysql.NopLogger{} // callers get the errors

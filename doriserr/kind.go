@@ -101,6 +101,18 @@ const (
 	LockDeadlock
 	// OverQuota: a database is at a quota. Unlike after ExceededLimit, no other backend would take the rows, and no row is to blame.
 	OverQuota
+
+	// The command line tells the following kinds by their codes, which are from MySQL's range for third parties.
+
+	// Outage: a frontend accepts no logins, and the client has asked for a record of why. The text is a client.Refusal in JSON.
+	Outage
+	// IncompleteBackup: a BACKUP lacks acknowledged rows. Its job runs nevertheless, to save what it can.
+	IncompleteBackup
+	// RepositoryBusy: a snapshot cannot be dropped beside a job of this or another cluster.
+	RepositoryBusy
+	// RiskyDrop and SafeDrop refuse DROP BACKEND with one P. SafeDrop says that the backend is dead, and living ones have all that it had.
+	RiskyDrop
+	SafeDrop
 )
 
 type row struct {
@@ -182,6 +194,12 @@ var table = map[Kind]row{
 	LockName:            {"lock_name", 3057, "42000", "INVALID_ARGUMENT", false},
 	LockDeadlock:        {"lock_deadlock", 3058, "HY000", "INTERNAL_ERROR", false},
 	OverQuota:           {"over_quota", 1105, "HY000", "EXCEEDED_LIMIT", true},
+
+	Outage:           {"outage", 50001, "08S01", "INTERNAL_ERROR", false},
+	IncompleteBackup: {"incomplete_backup", 50002, "HY000", "INTERNAL_ERROR", false},
+	RepositoryBusy:   {"repository_busy", 50003, "HY000", "INTERNAL_ERROR", false},
+	RiskyDrop:        {"risky_drop", 50004, "HY000", "ANALYSIS_ERROR", false},
+	SafeDrop:         {"safe_drop", 50005, "HY000", "ANALYSIS_ERROR", false},
 }
 
 // String is the kind's name in logs and metrics.

@@ -3,12 +3,11 @@ package fe
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"net"
 	"sync"
 
 	"dorisgo/client"
-	"dorisgo/client/admin"
+	"dorisgo/doriserr"
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/mysql"
 	"dorisgo/meta"
@@ -82,34 +81,42 @@ func (o *outage) LogIn(ctx context.Context, l priv.Login) bool {
 	return err == nil
 }
 
-// Refuse adds the nodes to the reason why this frontend serves no clients.
+// refusal is what everybody may know of why this frontend serves no clients.
+func (o *outage) refusal(why error) client.Refusal {
+	r := client.Refusal{Frontend: cluster.HostPort(o.n.cfg.Host, o.n.self().MySQL), Message: why.Error()}
+	if up, silent := o.n.members.Load().Minority(); silent != nil {
+		r.Minority = &client.Minority{Up: up, Silent: silent}
+	}
+	return r
+}
+
+// Refuse is the refusal for an operator, which has the nodes too.
 func (o *outage) Refuse(ctx context.Context, why error) client.Refusal {
-	var nodes admin.Nodes
+	r := o.refusal(why)
 	var backends []*meta.Backend
 	o.view(func(st *meta.State) {
 		backends = st.Backends()
 		for _, f := range st.Frontends() {
 			_, alive := o.n.members.Load().Seen(f.ID)
-			node := admin.Node{ID: f.ID, Address: f.RaftAddr, Alive: alive, Role: "follower", Version: f.Version, Zone: f.Site.Zone}
+			node := client.Node{ID: f.ID, Address: f.RaftAddr, Alive: alive, Role: "follower", Version: f.Version, Zone: f.Site.Zone}
 			if f.Observer {
 				node.Role = "observer"
 			}
 			if f.RaftAddr != "" { // or else another frontend has replaced it
-				nodes.Frontends = append(nodes.Frontends, node)
+				r.Frontends = append(r.Frontends, node)
 			}
 		}
 	})
-	nodes.Backends = make([]admin.Node, len(backends))
+	r.Backends = make([]client.Node, len(backends))
 	var calls sync.WaitGroup
 	for i, b := range backends {
 		calls.Go(func() {
 			alive := o.reaches(ctx, b)
-			nodes.Backends[i] = admin.Node{ID: b.ID, Address: cluster.HostPort(b.Host, b.HeartbeatPort), Alive: alive, Version: b.Version, Zone: b.Site.Zone}
+			r.Backends[i] = client.Node{ID: b.ID, Address: cluster.HostPort(b.Host, b.HeartbeatPort), Alive: alive, Version: b.Version, Zone: b.Site.Zone}
 		})
 	}
 	calls.Wait()
-	list, _ := json.Marshal(nodes) //nolint:errcheck // it has only strings, numbers and booleans
-	return client.Refusal{Frontend: cluster.HostPort(o.n.cfg.Host, o.n.self().MySQL), Message: why.Error(), Nodes: string(list)}
+	return r
 }
 
 // reaches only connects to the backend's port until this frontend has joined, because backends may refuse its handshake.
@@ -124,18 +131,20 @@ func (o *outage) reaches(ctx context.Context, b *meta.Backend) bool {
 	return err == nil
 }
 
-// credential is for a MySQL login that fails with why in any case. An operator gets the nodes too.
+// credential is for a MySQL login that fails in any case, with the record of its refusal.
 func (o *outage) credential(user string, why error) (c mysql.Credential) {
 	u, _ := o.Operator(user)
 	if u != nil {
 		c.Native, c.SHA2 = u.NativeHash, u.SHA2Hash
 	}
 	c.Decide = func(ctx context.Context, right, _ bool) error {
+		r := o.refusal(why)
 		// Without hashes an empty password is right, and the account may have become known since the challenge.
-		if u == nil || !o.LogIn(ctx, priv.Login{User: user, Proved: &right}) {
-			return why
+		if u != nil && o.LogIn(ctx, priv.Login{User: user, Proved: &right}) {
+			r = o.Refuse(ctx, why)
 		}
-		return fmt.Errorf("%w%s%s", why, client.NodesMark, o.Refuse(ctx, why).Nodes)
+		record, _ := json.Marshal(r) //nolint:errcheck // it has only strings, numbers and booleans
+		return doriserr.New(doriserr.Outage, "%s", record)
 	}
 	return c
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"dorisgo/client"
 	"dorisgo/fe/admin"
 	"dorisgo/internal/origin"
 	"dorisgo/meta"
@@ -38,7 +37,7 @@ func TestALoginThatBeginsBeforeTheAccountsAreKnown(t *testing.T) {
 		c := n.outage.credential("root", errors.New("closed"))
 		n.readiness.joined.Store(true)
 		refusal := c.Decide(origin.With(t.Context(), origin.Relayed("")), true, false)
-		challenged, listed := len(c.Native) > 0, strings.Contains(refusal.Error(), client.NodesMark)
+		challenged, listed := len(c.Native) > 0, strings.Contains(refusal.Error(), `"frontends":`)
 		if listed != challenged || joined && !listed {
 			t.Errorf("joined: %v, asked for the password: %v, and got: %v", joined, challenged, refusal)
 		}

@@ -100,7 +100,7 @@ type loginGate struct {
 // Credential implements mysql.Handler.
 func (g loginGate) Credential(ctx context.Context, user string, remote net.Addr) (c mysql.Credential, found bool, err error) {
 	if err := g.readiness.open(); err != nil {
-		return c, false, &mysql.Closed{Why: err, ForNodes: func() mysql.Credential { return g.outage.credential(user, err) }}
+		return c, false, &mysql.Closed{Why: err, ForOutage: func() mysql.Credential { return g.outage.credential(user, err) }}
 	}
 	return g.Server.Credential(ctx, user, remote)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dorisgo/client"
+	"dorisgo/doriserr"
 	"dorisgo/internal/retry"
 )
 
@@ -92,14 +93,11 @@ func (o *BackupOrder) statement() (verb, text string) {
 	return verb, text + ")"
 }
 
-// incomplete is in the error of a BACKUP whose job runs nevertheless, to save what it can.
-const incomplete = "the backup is incomplete"
-
 // Run starts the job and waits for its end, also across a change of frontends.
 func (o *BackupOrder) Run(ctx context.Context, c *client.Conn, progress io.Writer) (*BackupJob, error) {
 	verb, text := o.statement()
 	_, failure := c.Run(ctx, text)
-	if failure != nil && !strings.Contains(failure.Error(), incomplete) {
+	if failure != nil && !client.Is(failure, doriserr.IncompleteBackup) {
 		return nil, failure
 	}
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout+time.Minute)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dorisgo/client"
+	"dorisgo/doriserr"
 	"dorisgo/internal/retry"
 )
 
@@ -227,13 +228,7 @@ func DropBackend(ctx context.Context, c *client.Conn, which string) (*Backend, e
 	return b, err
 }
 
-// Losses says what DropBackend would give up.
-func Losses(ctx context.Context, c *client.Conn, which string) ([]string, error) {
-	losses, _, err := CheckDrop(ctx, c, which)
-	return losses, err
-}
-
-// CheckDrop is Losses, and reports whether the cluster has said that the backend is dead and
+// CheckDrop says what DropBackend would give up, and reports whether the cluster has said that the backend is dead and
 // nothing would be lost with it.
 func CheckDrop(ctx context.Context, c *client.Conn, which string) (losses []string, safe bool, err error) {
 	b, err := findBackend(ctx, c, which)
@@ -242,12 +237,13 @@ func CheckDrop(ctx context.Context, c *client.Conn, which string) (losses []stri
 	}
 	// With one P the statement is always refused.
 	_, err = ask(ctx, c, "ALTER SYSTEM DROP BACKEND %s", quote(b.Address))
-	if err == nil || !strings.Contains(err.Error(), "use DROPP") {
-		return nil, false, err
+	switch {
+	case client.Is(err, doriserr.SafeDrop):
+		return nil, true, nil
+	case client.Is(err, doriserr.RiskyDrop):
+		return strings.Split(err.Error(), "\nwould be lost: ")[1:], false, nil // only to be shown
 	}
-	// Losses come with the names of tables, which may be any text.
-	losses = strings.Split(err.Error(), "\nwould be lost: ")[1:]
-	return losses, len(losses) == 0 && strings.Contains(err.Error(), "\nnothing would be lost: "), nil
+	return nil, false, err
 }
 
 // TellWarnings writes the warnings of a connection's last statement.

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dorisgo/client"
+	"dorisgo/doriserr"
 	"dorisgo/internal/retry"
 )
 
@@ -44,8 +45,6 @@ const rotationTime = "20060102-150405"
 const busyWait, busyPause = 12 * time.Minute, 3 * time.Second
 
 var (
-	// busyRepository matches the refusals of DROP SNAPSHOT beside a job of this or another cluster.
-	busyRepository = regexp.MustCompile(`uses repository|is being added to the repository`)
 	rotationPrefix = regexp.MustCompile(`^[-\w]{1,40}$`)
 	notInSnapshot  = regexp.MustCompile(`[^-\w]`)
 )
@@ -103,7 +102,7 @@ func (r *Rotation) Run(ctx context.Context, c *client.Conn, progress io.Writer) 
 		done = append(done, made)
 	}
 	// The wait comes last, so that it holds up no backup.
-	for end := time.Now().Add(busyWait); pruneErr != nil && busyRepository.MatchString(pruneErr.Error()) && time.Now().Before(end) && retry.Sleep(ctx, busyPause); {
+	for end := time.Now().Add(busyWait); client.Is(pruneErr, doriserr.RepositoryBusy) && time.Now().Before(end) && retry.Sleep(ctx, busyPause); {
 		pruneErr = nil
 		for i := 0; i < len(done) && pruneErr == nil; i++ {
 			pruneErr = r.prune(ctx, c, snapshots, &done[i])

@@ -56,7 +56,7 @@ func explain(err error) error {
 	switch {
 	case errors.Is(err, mysql.ErrInvalidConn), errors.Is(err, driver.ErrBadConn), errors.Is(err, sql.ErrConnDone):
 		return explainedError{"the connection to the frontend was lost", err}
-	case err.Error() == context.DeadlineExceeded.Error():
+	case errors.Is(err, context.DeadlineExceeded):
 		return explainedError{"the frontend has not answered in time", err}
 	}
 	return err

@@ -1,13 +1,10 @@
 package admin
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 
@@ -23,28 +20,8 @@ type Outage struct {
 	// started may know only their host:rpc_port, or their ids.
 	Unreachable []string  `json:"unreachable_frontends"`
 	Problems    []Problem `json:"problems"`
-	Nodes
+	client.Nodes
 }
-
-// Nodes are the nodes that a frontend last knew of. It tells only users with ADMIN_PRIV or NODE_PRIV.
-type Nodes struct {
-	Frontends []Node `json:"frontends,omitempty"`
-	Backends  []Node `json:"backends,omitempty"`
-}
-
-// Node has those fields of a Frontend or a Backend that are known without a leader.
-type Node struct {
-	// ID is a string for a frontend, and a number for a backend.
-	ID      any    `json:"id"`
-	Address string `json:"address"`
-	Alive   bool   `json:"alive"`
-	Role    string `json:"role,omitempty"`
-	Version string `json:"version"`
-	Zone    string `json:"zone,omitempty"`
-}
-
-// missingMajority matches the text of member.Members.Missing. A refusal has no other place for these facts.
-var missingMajority = regexp.MustCompile(`a majority of the frontends is missing, (\d+) of (\d+) answer: start (\S+(?: or \S+)*)`)
 
 // OutageOf reads an error of client.Connect. It is nil unless a frontend has said why it serves no clients.
 func OutageOf(err error) *Outage {
@@ -56,19 +33,15 @@ func OutageOf(err error) *Outage {
 	o.Availability = Availability{Reads: Nowhere, Writes: Nowhere, Summary: "Reads and writes have stopped on the frontends that answer."}
 	for _, r := range none.Unready {
 		if o.Frontends == nil {
-			list := json.NewDecoder(strings.NewReader(r.Nodes))
-			list.UseNumber()
-			_ = list.Decode(&o.Nodes) // the verdict stands without a list
+			o.Nodes = r.Nodes
 		}
-		m := missingMajority.FindStringSubmatch(r.Message)
+		m := r.Minority
 		if m == nil {
 			o.Problems = append(o.Problems, Problem{"the frontend with the MySQL port " + r.Frontend + " accepts no logins", r.Message})
 			continue
 		}
-		up, _ := strconv.Atoi(m[1])     //nolint:errcheck // the pattern has only digits
-		voters, _ := strconv.Atoi(m[2]) //nolint:errcheck // likewise
-		o.Availability.Summary = withoutMajority(up, voters)
-		o.Unreachable = append(o.Unreachable, strings.Split(strings.TrimSuffix(m[3], "."), " or ")...)
+		o.Availability.Summary = withoutMajority(m.Up, m.Up+len(m.Silent))
+		o.Unreachable = append(o.Unreachable, m.Silent...)
 	}
 	slices.Sort(o.Unreachable)
 	o.Unreachable = slices.Compact(o.Unreachable)
@@ -80,7 +53,7 @@ func OutageOf(err error) *Outage {
 	}
 	down := o.Unreachable
 	if o.Frontends != nil {
-		slices.SortFunc(o.Frontends, func(a, b Node) int { return strings.Compare(a.Address, b.Address) })
+		slices.SortFunc(o.Frontends, func(a, b client.Node) int { return strings.Compare(a.Address, b.Address) })
 		down = addressesDown(o.Frontends)
 	}
 	for _, address := range down {
@@ -92,7 +65,7 @@ func OutageOf(err error) *Outage {
 	return o
 }
 
-func addressesDown(nodes []Node) (down []string) {
+func addressesDown(nodes []client.Node) (down []string) {
 	for _, n := range nodes {
 		if !n.Alive {
 			down = append(down, n.Address)
@@ -105,7 +78,7 @@ func addressesDown(nodes []Node) (down []string) {
 func (o *Outage) WriteText(w io.Writer) error {
 	fmt.Fprintln(w, o.Availability.Summary)
 	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
-	list := func(title string, nodes []Node) {
+	list := func(title string, nodes []client.Node) {
 		fmt.Fprintln(t, title)
 		for _, n := range nodes {
 			fmt.Fprintf(t, "  %s\t%s\t%s%s\n", n.Address, up(n.Alive), n.Version, siteCells(n.Zone, ""))

@@ -11,26 +11,25 @@ import (
 )
 
 func TestOutage(t *testing.T) {
-	const missing = "a majority of the frontends is missing, "
 	for _, tt := range []struct {
 		name          string
-		refusals      []string
+		minorities    []*client.Minority
 		verdict, rest string
 		unreachable   []string
 	}{
 		{
-			"two machines down", []string{"no leader for 42s: " + missing + "1 of 3 answer: start b:9010 or [::1]:9010. If they run, connect to another frontend"},
+			"two machines down", []*client.Minority{{Up: 1, Silent: []string{"b:9010", "[::1]:9010"}}},
 			"only 1 of 3 frontends can be reached, and a leader needs 2", "frontend b:9010 does not answer", []string{"[::1]:9010", "b:9010"},
 		},
 		{
-			"two of five restart", []string{missing + "2 of 5 answer: start c:1 or d:1 or e:1", missing + "2 of 5 answer: start c:1 or d:1 or e:1 (3 of 9 log entries)"},
+			"two of five restart", slices.Repeat([]*client.Minority{{Up: 2, Silent: []string{"c:1", "d:1", "e:1"}}}, 2),
 			"only 2 of 5", "fe recover", []string{"c:1", "d:1", "e:1"},
 		},
-		{"another reason", []string{"it is catching up"}, "have stopped on the frontends that answer", "a:9030 accepts no logins\n    it is catching up", nil},
+		{"another reason", []*client.Minority{nil}, "have stopped on the frontends that answer", "a:9030 accepts no logins\n    it waits", nil},
 	} {
 		var none client.UnreachableError
-		for _, message := range tt.refusals {
-			none.Unready = append(none.Unready, client.Refusal{Frontend: "a:9030", Message: message})
+		for _, m := range tt.minorities {
+			none.Unready = append(none.Unready, client.Refusal{Frontend: "a:9030", Message: "it waits", Minority: m})
 		}
 		o := OutageOf(fmt.Errorf("%w. More", none))
 		var out strings.Builder

@@ -37,7 +37,7 @@ func verdictOf(s *admin.Status) (_ any, err error) {
 // askStatus has a command print a result even if no frontend lets it log in.
 func askStatus(c *cobra.Command, ofStatus func(*admin.Status) (any, error), ofOutage func(*admin.Outage) any) *cobra.Command {
 	c.Args, c.ValidArgsFunction = cobra.NoArgs, cobra.NoFileCompletions
-	l := login{wantsNodes: true}
+	l := login{wantsOutage: true}
 	l.flags(c)
 	return output.Result(c, func(cmd *cobra.Command, _ []string) (any, error) {
 		s, err := l.connect(cmd.Context())

@@ -24,8 +24,8 @@ type login struct {
 	secret    secret
 	ssl       bool
 	ca        string
-	// wantsNodes is that of client.Address.
-	wantsNodes bool
+	// wantsOutage is that of client.Address.
+	wantsOutage bool
 }
 
 func (l *login) flags(c *cobra.Command) {
@@ -46,7 +46,7 @@ func (l *login) addresses() ([]client.Address, error) {
 	if err != nil {
 		return nil, usageError{err}
 	}
-	a := client.Address{User: l.user, Password: password, DB: l.db, WantsNodes: l.wantsNodes}
+	a := client.Address{User: l.user, Password: password, DB: l.db, WantsOutage: l.wantsOutage}
 	if l.ssl || l.ca != "" {
 		if a.TLS, err = trust.Client(l.ca); err != nil {
 			return nil, usageError{err}

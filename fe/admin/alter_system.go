@@ -89,9 +89,9 @@ func (s *request) refuseDrop(be *meta.Backend) error {
 	}
 	text := "It is highly NOT RECOMMENDED to use DROP BACKEND stmt.It is not safe to directly drop a backend. All data on this backend will be discarded permanently. If you insist, use DROPP instead of DROP"
 	if dispensable && len(lost) == 0 {
-		text += "\nnothing would be lost: the backend is dead, and living ones have all that it had"
+		return doriserr.New(doriserr.SafeDrop, "%s\nnothing would be lost: the backend is dead, and living ones have all that it had", text)
 	}
-	return doriserr.New(doriserr.Analysis, "%s", strings.Join(append([]string{text}, lost...), "\nwould be lost: "))
+	return doriserr.New(doriserr.RiskyDrop, "%s", strings.Join(append([]string{text}, lost...), "\nwould be lost: "))
 }
 
 // nameLosses says, as warnings and in the log, what is gone with a backend that is given up.

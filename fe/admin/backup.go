@@ -33,6 +33,9 @@ func (s *request) backupStatement(ctx context.Context, stmt ddl.Statement) error
 		c = &meta.DropRepository{Name: st.Name}
 	case *ddl.DropSnapshot:
 		err = s.Backups.Drop(ctx, st.Repository, st.Name, st.IfExists)
+		if doriserr.Is(err, doriserr.Blocked) {
+			err = doriserr.New(doriserr.RepositoryBusy, "%s", err)
+		}
 	case *ddl.Backup:
 		err = s.beginJob(ctx, st)
 	case *ddl.CancelBackup:
@@ -83,7 +86,7 @@ func (s *request) beginJob(ctx context.Context, st *ddl.Backup) error {
 		}
 	}
 	if j.Error != "" {
-		return doriserr.New(doriserr.Analysis, "%s", j.Error)
+		return doriserr.New(doriserr.IncompleteBackup, "%s", j.Error)
 	}
 	return nil
 }

@@ -214,10 +214,19 @@ func (m *Members) Seen(id string) (s Seen, alive bool) {
 	return Seen{StatusReply: &fepb.StatusReply{}}, false
 }
 
-// Missing says which frontends to start if too few answer for one to lead. It is empty
-// if enough do, or this frontend knows no cluster yet. client/admin.OutageOf parses the text.
+// Missing says which frontends to start if too few answer for one to lead, and is otherwise empty.
 func (m *Members) Missing() string {
-	voters, silent := 0, []string{}
+	up, silent := m.Minority()
+	if silent == nil {
+		return ""
+	}
+	return fmt.Sprintf("a majority of the frontends is missing, %d of %d answer: start %s", up, up+len(silent), strings.Join(silent, " or "))
+}
+
+// Minority counts the voters that answer, and names the others. silent is nil if enough
+// answer for one to lead, or this frontend knows no cluster yet.
+func (m *Members) Minority() (up int, silent []string) {
+	voters := 0
 	unnamed := false
 	for _, r := range m.cfg.Node.Members() {
 		if !r.Voter {
@@ -230,9 +239,9 @@ func (m *Members) Missing() string {
 			silent = append(silent, append(addrs, r.ID)[0])
 		}
 	}
-	answer := voters - len(silent)
-	if voters == 0 || answer > voters/2 {
-		return ""
+	up = voters - len(silent)
+	if voters == 0 || up > voters/2 {
+		return up, nil
 	}
 	// After a restart, the addresses may be in log entries that only a leader can confirm. An id tells a user nothing.
 	m.mu.Lock()
@@ -240,7 +249,7 @@ func (m *Members) Missing() string {
 	if unnamed && len(m.silentSeeds) == len(silent) {
 		silent = slices.Sorted(slices.Values(m.silentSeeds))
 	}
-	return fmt.Sprintf("a majority of the frontends is missing, %d of %d answer: start %s", answer, voters, strings.Join(silent, " or "))
+	return up, silent
 }
 
 // Votes reports whether a frontend has a vote.

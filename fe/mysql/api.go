@@ -39,8 +39,8 @@ type Credential struct {
 // Closed is the error of Handler.Credential while nobody may log in.
 type Closed struct {
 	Why error
-	// ForNodes is what a client with the attribute wants_nodes must prove. Its Decide always fails the login.
-	ForNodes func() Credential
+	// ForOutage is what a client with the attribute wants_outage must prove. Its Decide always fails the login.
+	ForOutage func() Credential
 }
 
 func (c *Closed) Error() string { return c.Why.Error() }

@@ -26,8 +26,8 @@ import (
 func (c *conn) authenticate(ctx context.Context, r *login, fresh bool) error {
 	ctx = origin.With(ctx, c.origin)
 	cred, found, err := c.server.handler.Credential(ctx, r.user, c.w.conn.RemoteAddr())
-	if closed, ok := errors.AsType[*Closed](err); ok && r.attrs["wants_nodes"] == "1" {
-		cred, err = closed.ForNodes(), nil
+	if closed, ok := errors.AsType[*Closed](err); ok && r.attrs["wants_outage"] == "1" {
+		cred, err = closed.ForOutage(), nil
 	} else if err != nil {
 		return err
 	} else if !found {

@@ -27,6 +27,8 @@ var prefixed = map[doriserr.Kind]bool{
 	doriserr.NoBackend:     true,
 	doriserr.FewReplicas:   true,
 	doriserr.Conflict:      true,
+	doriserr.RiskyDrop:     true,
+	doriserr.SafeDrop:      true,
 }
 
 // coder is an error that knows its own code and SQLSTATE.

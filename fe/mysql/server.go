@@ -281,7 +281,7 @@ func (s *Server) logEnd(c *conn, err error) {
 	case err == nil, errors.Is(err, io.EOF), errors.Is(err, errClosing), errors.Is(err, net.ErrClosed):
 	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, errIdle):
 		s.opt.Logger.Info("MySQL connection timed out", "conn_id", c.id, "user", c.user, "remote", c.remote, "err", err)
-	case doriserr.Is(err, doriserr.Stopping):
+	case doriserr.Is(err, doriserr.Stopping), doriserr.Is(err, doriserr.Outage):
 		s.logRefused(c, err)
 	default:
 		s.opt.Logger.Info("MySQL connection ended", "conn_id", c.id, "user", c.user, "remote", c.remote, "err", err)

@@ -83,7 +83,8 @@ func MayQuoteRows(err error) bool {
 
 // Login records a login if it has failed. user is the name that the client claims, and may be empty.
 func (v *Events) Login(via, client, user string, err error) {
-	if v == nil || err == nil || doriserr.Is(err, doriserr.Stopping) || doriserr.Is(err, doriserr.NotAdmitted) || errors.Is(err, context.Canceled) {
+	closed := doriserr.Is(err, doriserr.Stopping) || doriserr.Is(err, doriserr.Outage) || doriserr.Is(err, doriserr.NotAdmitted)
+	if v == nil || err == nil || closed || errors.Is(err, context.Canceled) {
 		return
 	}
 	// All names without an account share one allowance, so that invented names neither raise the rate nor hide an account.

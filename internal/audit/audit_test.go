@@ -106,7 +106,7 @@ func TestLines(t *testing.T) {
 		`msg=login client=192.0.2.1 user="" state=ERR via=http err="Access denied"`: func(_ *Log, v *Events) { v.HTTPLogin("http", basic, "", errDenied) },
 		"": func(_ *Log, v *Events) {
 			v.HTTPLogin("http", httptest.NewRequest(http.MethodGet, "/", nil), "", errDenied)
-			for _, err := range []error{nil, context.Canceled, doriserr.New(doriserr.Stopping, "not ready")} {
+			for _, err := range []error{nil, context.Canceled, doriserr.New(doriserr.Stopping, "not ready"), doriserr.New(doriserr.Outage, "{}")} {
 				v.Login("mysql", "h", "ann", err)
 			}
 		},

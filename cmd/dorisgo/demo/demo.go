@@ -136,7 +136,7 @@ func (d *demo) stop() error {
 func (d *demo) session() *session {
 	s := &session{}
 	for _, n := range d.frontends {
-		s.frontends = append(s.frontends, client.Address{Host: host, Port: n.ports["query_port"], User: "root"})
+		s.frontends = append(s.frontends, client.Address{Host: host, Port: n.ports["query_port"], User: "root", WantsOutage: true})
 	}
 	return s
 }
