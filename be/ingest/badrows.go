@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"time"
 
 	"dorisgo/be/write"
@@ -73,10 +74,10 @@ func (b *badRows) check(rows *load.Rows) error {
 	c := rows.Counts()
 	if c.TooMany(b.ratio) {
 		if !b.out.GroupCommit {
-			return doriserr.New(doriserr.DataQuality, write.TooManyFiltered)
+			return write.ErrTooManyFiltered
 		}
 		if most := b.r.Limits.MemoryRows; most < 0 || c.Total <= most {
-			return doriserr.New(doriserr.DataQuality, write.TooManyFiltered+", %s", rows.FirstError())
+			return fmt.Errorf("%w, %s", write.ErrTooManyFiltered, rows.FirstError())
 		}
 	}
 	if !b.lossless {

@@ -2,8 +2,8 @@ package write
 
 import (
 	"context"
+	"errors"
 	"log/slog"
-	"strings"
 	"sync"
 	"time"
 
@@ -31,8 +31,8 @@ func (w *Writer) abort(ctx context.Context, tx sink.Txn, why error) {
 // since every user who may load into a table sees the table's transactions.
 func abortReason(why error) string {
 	switch {
-	case strings.HasPrefix(why.Error(), TooManyFiltered):
-		return TooManyFiltered
+	case errors.Is(why, ErrTooManyFiltered):
+		return ErrTooManyFiltered.Error()
 	case audit.MayQuoteRows(why):
 		return audit.RowsRefused
 	default:

@@ -21,8 +21,8 @@ import (
 // beginWait is how long a load waits for its transaction, whatever its deadline.
 const beginWait = 30 * time.Second
 
-// TooManyFiltered begins the error of a load that has more bad rows than it may have.
-const TooManyFiltered = "too many filtered rows"
+// ErrTooManyFiltered fails a load that has more bad rows than it may have.
+var ErrTooManyFiltered = doriserr.New(doriserr.DataQuality, "too many filtered rows")
 
 // TxnLoad is a load with a transaction and a label of its own.
 type TxnLoad struct {
