@@ -305,7 +305,7 @@ func TestParseSize(t *testing.T) {
 		bad  bool
 	}{
 		{"10%", 20, false}, {"0%", 0, false}, {"100%", 200, false}, {"101%", 0, true}, {"64m", 64 << 20, false}, {"64MB", 64 << 20, false},
-		{"1.5G", 3 << 29, false}, {"7", 7, false}, {"7B", 7, false}, {" 2 K ", 2048, false}, {"", 0, true}, {"-1", 0, true},
+		{"1.5G", 3 << 29, false}, {"2GiB", 2 << 30, false}, {"7", 7, false}, {"7B", 7, false}, {" 2 K ", 2048, false}, {"", 0, true}, {"-1", 0, true},
 		{"1e30", 0, true}, {"inf", 0, true}, {"x", 0, true}, {"%", 0, true},
 	} {
 		var s Size

@@ -1,6 +1,10 @@
 package conf
 
-import "dorisgo/internal/spell"
+import (
+	"github.com/agnivade/levenshtein"
+
+	"dorisgo/internal/spell"
+)
 
 // nearest is the key that is most like name, if any is like it at all.
 func (k *Keys) nearest(name string) string {
@@ -16,5 +20,5 @@ func (k *Keys) nearest(name string) string {
 // catalog, for meta_dir.
 func (k *Keys) mistyped(name string) bool {
 	near := k.nearest(name)
-	return near != "" && spell.Distance(name, near) <= 2
+	return near != "" && levenshtein.ComputeDistance(name, near) <= 2
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/docker/go-units"
 )
 
 // Int is an integer key.
@@ -153,23 +155,20 @@ func (s *Size) parse(text string) (func(), float64, error) {
 
 // parseSize reads "10%", "67108864", "64M", "64MB" or "1.5G".
 func parseSize(text string) (n float64, percent bool, err error) {
-	s, scale := strings.ToUpper(strings.TrimSpace(text)), 1.0
-	if rest, ok := strings.CutSuffix(s, "%"); ok {
-		s, percent = rest, true
+	s, percent := strings.CutSuffix(strings.TrimSpace(text), "%")
+	most := 100.0
+	if percent {
+		n, err = strconv.ParseFloat(strings.TrimSpace(s), 64)
 	} else {
-		s = strings.TrimSuffix(s, "B")
-		for i, unit := range []string{"K", "M", "G", "T"} {
-			if rest, ok := strings.CutSuffix(s, unit); ok {
-				s, scale = rest, math.Pow(1024, float64(i+1))
-				break
-			}
-		}
+		var bytes int64
+		bytes, err = units.RAMInBytes(s)
+		n = float64(bytes)
+		most = 1 << 62 // an overflow gives either extreme of an int64
 	}
-	n, err = strconv.ParseFloat(strings.TrimSpace(s), 64)
-	if err != nil || math.IsNaN(n) || n < 0 || n*scale > math.MaxInt64 || percent && n > 100 {
+	if err != nil || math.IsNaN(n) || n < 0 || n > most {
 		return 0, false, fmt.Errorf("%q is neither a size (like 64M) nor a percentage", text)
 	}
-	return n * scale, percent, nil
+	return n, percent, nil
 }
 
 // inBytes writes a size such as 64M as an integer. Any other text stays as it is.

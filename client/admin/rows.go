@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/docker/go-units"
 	"github.com/go-sql-driver/mysql"
 
 	"dorisgo/client"
@@ -106,37 +107,19 @@ type Bytes int64
 
 // String implements fmt.Stringer.
 func (b Bytes) String() string {
-	v, unit := float64(b), "B"
-	for _, u := range []string{"KB", "MB", "GB", "TB"} {
-		if v < 1024 {
-			break
-		}
-		v, unit = v/1024, u
-	}
-	if unit == "B" {
+	if b < 1024 {
 		return fmt.Sprintf("%d B", b)
 	}
-	return fmt.Sprintf("%.1f %s", v, unit)
+	return units.CustomSize("%.1f %s", float64(b), 1024, []string{"B", "KB", "MB", "GB", "TB"})
 }
 
 // size reads a size as SHOW prints it: 1.500 KB.
 func (r row) size(column string) *Bytes {
-	text, unit, _ := strings.Cut(r[column], " ")
-	v, err := strconv.ParseFloat(text, 64)
+	n, err := units.RAMInBytes(r[column])
 	if err != nil {
 		return nil
 	}
-	for _, u := range []string{"KB", "MB", "GB", "TB"} {
-		if unit == "" {
-			break
-		}
-		v *= 1024
-		if u == unit {
-			break
-		}
-	}
-	b := Bytes(v)
-	return &b
+	return new(Bytes(n))
 }
 
 // quote is a text in a statement.

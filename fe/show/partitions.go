@@ -3,12 +3,13 @@ package show
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/docker/go-units"
 
 	"dorisgo/fe/result"
 	"dorisgo/meta"
@@ -111,25 +112,14 @@ func columnNames(t *meta.Table, cols []int, sep string) string {
 
 // byteText is a number of bytes as Doris prints it: 1.500 KB.
 func byteText(n int64) string {
-	v, unit := float64(n), ""
-	for _, u := range byteUnits[1:] {
-		if v < 1024 {
-			break
-		}
-		v, unit = v/1024, u
-	}
-	return fmt.Sprintf("%.3f %s", v, unit)
+	return units.CustomSize("%.3f %s", float64(n), 1024, []string{"", "KB", "MB", "GB", "TB"})
 }
 
-var byteUnits = []string{"", "KB", "MB", "GB", "TB"}
-
 // bytesOf reads what byteText wrote; it is negative for another text.
-func bytesOf(text string) float64 {
-	number, unit, cut := strings.Cut(text, " ")
-	v, err := strconv.ParseFloat(number, 64)
-	power := slices.Index(byteUnits, unit)
-	if !cut || err != nil || power < 0 {
+func bytesOf(text string) int64 {
+	n, err := units.RAMInBytes(text)
+	if err != nil || !strings.Contains(text, " ") {
 		return -1
 	}
-	return math.Ldexp(v, 10*power)
+	return n
 }

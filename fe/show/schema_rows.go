@@ -238,7 +238,7 @@ func (r *schemaReader) partitionSizes(db string, t *meta.Table) (map[string]tabl
 	sizes := map[string]tableSize{}
 	for _, row := range list.Rows {
 		if rows, err := strconv.ParseInt(row[slices.Index(list.Columns, "RowCount")], 10, 64); err == nil {
-			bytes := int64(bytesOf(row[slices.Index(list.Columns, "DataSize")]))
+			bytes := bytesOf(row[slices.Index(list.Columns, "DataSize")])
 			sizes[row[1]] = tableSize{itoa(rows), itoa(bytes / max(rows, 1)), itoa(bytes)}
 		}
 	}

@@ -1,7 +1,11 @@
 // Package spell finds the name that a user has probably meant.
 package spell
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/agnivade/levenshtein"
+)
 
 // Nearest returns the first of the names that are most like name in any case, or "" if none is like it at all.
 func Nearest(name string, names []string) string {
@@ -10,7 +14,7 @@ func Nearest(name string, names []string) string {
 		if len(name)-len(other) >= limit { // a client may send a name of megabytes
 			continue
 		}
-		if d := Distance(strings.ToLower(name), strings.ToLower(other)); d < limit {
+		if d := levenshtein.ComputeDistance(strings.ToLower(name), strings.ToLower(other)); d < limit {
 			best, limit = other, d
 		}
 	}
@@ -23,25 +27,4 @@ func Suggest(name string, names []string) string {
 		return ": did you mean " + near + "?"
 	}
 	return ""
-}
-
-// Distance is the number of bytes to insert, delete or change to turn a into b.
-func Distance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := diagonal
-			if a[i] != b[j] {
-				cost++
-			}
-			diagonal = row[j+1]
-			row[j+1] = min(cost, diagonal+1, row[j]+1)
-		}
-	}
-	return row[len(b)]
 }

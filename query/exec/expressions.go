@@ -1,12 +1,13 @@
 package exec
 
 import (
-	"container/list"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -34,15 +35,15 @@ type Expressions struct {
 
 	mu       sync.Mutex
 	db       *duck.DB
-	programs map[string]*list.Element // of *program
-	recent   *list.List
+	programs *simplelru.LRU[string, *program]
 	closed   bool
 }
 
 // NewExpressions makes an Expressions whose engine is opened when the first
 // expression comes: most nodes never see one. It owns the engine.
 func NewExpressions(open func() (*duck.DB, error)) *Expressions {
-	e := &Expressions{open: open, reads: share.NewQueue(ParquetReads), programs: map[string]*list.Element{}, recent: list.New()}
+	e := &Expressions{open: open, reads: share.NewQueue(ParquetReads)}
+	e.programs, _ = simplelru.NewLRU[string, *program](maxPrograms, nil) //nolint:errcheck // the size is positive
 	e.lifetime, e.end = context.WithCancelCause(context.Background())
 	return e
 }
@@ -56,8 +57,8 @@ func (e *Expressions) Close() error {
 	e.wg.Wait()
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for el := e.recent.Front(); el != nil; el = el.Next() {
-		el.Value.(*program).close()
+	for _, p := range e.programs.Values() {
+		p.close()
 	}
 	if e.db == nil {
 		return nil
@@ -131,12 +132,8 @@ func specKey(s *load.ProgramSpec) string {
 func (e *Expressions) cached(key string) *program {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	el := e.programs[key]
-	if el == nil {
-		return nil
-	}
-	e.recent.MoveToFront(el)
-	return el.Value.(*program)
+	p, _ := e.programs.Get(key)
+	return p
 }
 
 // keep remembers a program, unless another request was faster, and lets the
@@ -155,16 +152,13 @@ func (e *Expressions) remember(key string, p *program) (kept, gone *program) {
 	if e.closed {
 		return p, p
 	}
-	if el := e.programs[key]; el != nil {
-		return el.Value.(*program), p
+	if first, ok := e.programs.Get(key); ok {
+		return first, p
 	}
-	p.key = key
-	e.programs[key] = e.recent.PushFront(p)
-	if e.recent.Len() <= maxPrograms {
-		return p, nil
+	if e.programs.Len() == maxPrograms {
+		_, gone, _ = e.programs.RemoveOldest()
 	}
-	gone = e.recent.Remove(e.recent.Back()).(*program)
-	delete(e.programs, gone.key)
+	e.programs.Add(key, p)
 	return p, gone
 }
 
@@ -261,7 +255,6 @@ func indexes(used []bool) (out []int) {
 type program struct {
 	load.Program
 	e        *Expressions
-	key      string
 	prepared *duck.Prepared
 	// prober is the Prober, or nil. It takes a connection only when a row gives cause.
 	prober *program

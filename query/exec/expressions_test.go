@@ -240,7 +240,7 @@ func TestLoadsAreEvaluatedTogether(t *testing.T) {
 	if q := doubled(t, e, "x*2+unix_timestamp()*0"); q == doubled(t, e, "x*2+unix_timestamp()*0") {
 		t.Error("a program of one request's time was kept")
 	}
-	prog := e.recent.Front().Value.(*program)
+	prog := e.programs.Values()[0]
 	// The program looks busy until all have come.
 	prog.mu.Lock()
 	prog.running = true
@@ -298,7 +298,7 @@ func TestEvaluationErrorsStayApart(t *testing.T) {
 	defer e.Close()
 	// One row asks for more memory than there is.
 	p := doubled(t, e, "length(repeat(x, cast(x as int)))")
-	prog := e.recent.Front().Value.(*program)
+	prog := e.programs.Values()[0]
 	var batch []*evaluation
 	for _, n := range []int{2, 900_000_000, 3} {
 		batch = append(batch, &evaluation{ctx: t.Context(), in: numbers(n, 1), done: make(chan struct{})})
@@ -332,8 +332,8 @@ func TestProgramsAreForgotten(t *testing.T) {
 	for i := range maxPrograms {
 		doubled(t, e, fmt.Sprintf("x+%d", i))
 	}
-	if e.recent.Len() != maxPrograms || len(e.programs) != maxPrograms {
-		t.Errorf("%d programs, %d names", e.recent.Len(), len(e.programs))
+	if e.programs.Len() != maxPrograms {
+		t.Errorf("%d programs", e.programs.Len())
 	}
 	if out, err := old.Eval(t.Context(), numbers(4, 2)); err != nil || out.Col(0).Int64(1) != 10 {
 		t.Errorf("a program that left the cache: %v", err)

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/docker/go-units"
+
 	"dorisgo/doriserr"
 	"dorisgo/internal/filestore"
 	"dorisgo/internal/spreadsheet"
@@ -219,17 +221,12 @@ func (p *properties) localPath(text string) string {
 	return text
 }
 
-var volume = regexp.MustCompile(`^(\d{1,10}) ?([KMG]?)B?$`)
-
 func (p *properties) fileSize() int64 {
-	if m := volume.FindStringSubmatch(strings.ToUpper(cmp.Or(p.text("max_file_size"), "1GB"))); m != nil {
-		n, _ := strconv.ParseInt(m[1], 10, 64)
-		if n <<= map[string]int{"K": 10, "M": 20, "G": 30}[m[2]]; n >= 5<<20 && n <= 2<<30 {
-			return n
-		}
+	n, err := units.RAMInBytes(cmp.Or(p.text("max_file_size"), "1GB"))
+	if err != nil || n < 5<<20 || n > 2<<30 {
+		p.fail("max_file_size must be between 5MB and 2GB")
 	}
-	p.fail("max_file_size must be between 5MB and 2GB")
-	return 0
+	return n
 }
 
 var bucketName = regexp.MustCompile(`^[A-Za-z0-9][\w.-]+[A-Za-z0-9]$`)

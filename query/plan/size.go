@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/docker/go-units"
+
 	"dorisgo/doriserr"
 	"dorisgo/sql/logical"
 	"dorisgo/value"
@@ -105,9 +107,5 @@ func (r *reader) admit() (heavy bool, err error) {
 }
 
 func bytesText(n float64) string {
-	units := []string{"B", "KB", "MB", "GB", "TB"}
-	for n >= 1024 && len(units) > 1 {
-		n, units = n/1024, units[1:]
-	}
-	return strings.TrimSuffix(fmt.Sprintf("%.1f", n), ".0") + " " + units[0]
+	return strings.Replace(units.CustomSize("%.1f %s", n, 1024, []string{"B", "KB", "MB", "GB", "TB"}), ".0 ", " ", 1)
 }
