@@ -3,7 +3,6 @@ package sniff
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -53,38 +52,6 @@ func texts(ctx context.Context, n int, next func(context.Context) (*block.Block,
 		}
 	}
 	return rows, nil
-}
-
-// askAbout runs a query, in which %s stands for the path of a file.
-func askAbout(ctx context.Context, path, query string) (rows [][]*string, err error) {
-	err = withEngine(path, func(db *duck.DB, path string) error {
-		result, err := db.Query(ctx, &duck.Query{SQL: fmt.Sprintf(query, "'"+strings.ReplaceAll(path, "'", "''")+"'")})
-		if err != nil {
-			return err
-		}
-		defer result.Close()
-		rows, err = texts(ctx, 1<<16, result.Next)
-		return err
-	})
-	return rows, err
-}
-
-// sniffSeparator is the separator that DuckDB finds in a sample, "" if it finds none.
-func sniffSeparator(ctx context.Context, sample []byte) string {
-	dir, err := os.MkdirTemp("", "dorisgo-load-")
-	if err != nil {
-		return ""
-	}
-	defer os.RemoveAll(dir)
-	path := filepath.Join(dir, "sample.csv")
-	if err := os.WriteFile(path, sample, 0o600); err != nil {
-		return ""
-	}
-	rows, err := askAbout(ctx, path, "SELECT Delimiter FROM sniff_csv(%s, ignore_errors = true, all_varchar = true, sample_size = 2048)")
-	if err != nil || len(rows) == 0 || rows[0][0] == nil {
-		return ""
-	}
-	return *rows[0][0]
 }
 
 // bindParquet fills the columns that a Parquet file lacks from its folders, and warns of the others.

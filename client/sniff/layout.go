@@ -104,7 +104,7 @@ func (f *File) layCSV(ctx context.Context, t *table) (*sheet, error) {
 	sample := f.lines()
 	header := s.findNames(sample, candidates, t)
 	if header == nil || given["skip_lines"] == "0" {
-		header, s.dialect = nil, pick(ctx, sample, skip, candidates, t)
+		header, s.dialect = nil, pick(sample, skip, candidates, t)
 		if n, _ := width(s.records(sample, skip, topRows)); n < 2 && len(t.sources) > 1 && given["column_separator"] == "" && given["skip_lines"] != "0" {
 			header = s.findNames(sample, f.withSeparators(s.dialect, rareSeparators), t)
 		}
@@ -267,8 +267,8 @@ func (d dialect) provesQuotes(sample []byte) bool {
 }
 
 // pick chooses the dialect of a file without the table's names: the one whose rows are as wide
-// as the table and fit it best, or else the most regular one. DuckDB breaks a tie.
-func pick(ctx context.Context, sample []byte, skip int, candidates []dialect, t *table) dialect {
+// as the table and fit it best, or else the most regular one. The first candidate wins a tie.
+func pick(sample []byte, skip int, candidates []dialect, t *table) dialect {
 	best, least := candidates[0], -1
 	for _, d := range candidates {
 		plain, bad := d, 0
@@ -296,10 +296,6 @@ func pick(ctx context.Context, sample []byte, skip int, candidates []dialect, t 
 		return best
 	}
 	tied := mostRegular(sample, skip, candidates)
-	if len(tied) > 1 {
-		separator := sniffSeparator(ctx, sample)
-		return tied[max(0, slices.IndexFunc(tied, func(d dialect) bool { return d.separator == separator }))]
-	}
 	if tied == nil && t.fresh { // ragged rows, which are refused, are not a single column
 		tied = slices.DeleteFunc(slices.Clone(candidates), func(d dialect) bool {
 			records := d.records(sample, skip, topRows)
