@@ -25,7 +25,7 @@ type logMarks struct {
 	unwritten chan struct{}
 }
 
-// note takes a mark that a frontend has sent. Frontends of releases up to 0.5.0 send nil.
+// note takes a mark that a frontend has sent.
 func (l *logMarks) note(sent *fepb.LogMark) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

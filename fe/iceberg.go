@@ -37,7 +37,6 @@ func (n *Node) startIceberg(closed string, access func(*http.Request, s3serve.Gr
 }
 
 // askOthers returns the first success with which another live frontend answers a request, or nil.
-// A frontend of 0.2.0 answers Not Found.
 func (n *Node) askOthers(r *http.Request, body []byte) *fepb.RedirectReply {
 	var all []*meta.Frontend
 	n.Raft.View(func(st *meta.State) { all = st.Frontends() })

@@ -259,7 +259,7 @@ func (rec *recovery) dropReplaced() error {
 }
 
 // dropOrphans removes pending rowsets that have outlived their tablet's record, which expires only after a drop.
-// Releases up to 0.7.0 left them behind if they crashed right after the drop.
+// A root may have some from an older release that crashed right after the drop.
 func (rec *recovery) dropOrphans() error {
 	if len(rec.orphans) == 0 || rec.r.ReadOnly {
 		return nil

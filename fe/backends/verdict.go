@@ -25,7 +25,7 @@ type Fault struct {
 	What              string
 }
 
-// sighting is what a poll has found of a backend. Releases up to 0.6.0 answer with nil.
+// sighting is what a poll has found of a backend.
 type sighting struct {
 	*meta.Backend
 	probe.Reading[*bepb.Vitals]

@@ -102,7 +102,7 @@ func (m *Monitor) Hear(id string, h *fepb.FrontendHealth) {
 type survey struct {
 	layout
 	own *fepb.FrontendHealth
-	// others are the frontends that answer or call, by id. Those that start, stop or run 0.6.0 have nil.
+	// others are the frontends that answer or call, by id. Those that start or stop have nil.
 	others map[string]*fepb.FrontendHealth
 	faults []backends.Fault
 }

@@ -248,7 +248,7 @@ func (s *Server) schema(w http.ResponseWriter, r *http.Request) {
 	yesNo := map[bool]string{true: "Yes", false: "No"}
 	for i, c := range t.Columns {
 		columns[i] = column{c.Name, c.Type, c.Comment, c.AggregationType, c.IsKey, yesNo[c.Nullable], c.Precision, c.Scale}
-		// Without the catalog is_key stays a boolean, as which programs have read it since 0.1.0.
+		// Without the catalog is_key stays a boolean, as docs/http.md shows it.
 		if r.Pattern == schemaInCatalog {
 			columns[i].Key = yesNo[c.IsKey]
 		}

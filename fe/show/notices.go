@@ -98,8 +98,8 @@ func changesOffset(now time.Time) bool {
 	return false
 }
 
-// localTimeOfSenders is the column in which direct writes lose their instants, or "". A table that has had none
-// since release 0.4.0 is known only by its shape.
+// localTimeOfSenders is the column in which direct writes lose their instants, or "". A table that no
+// sender has claimed is known only by its shape.
 func localTimeOfSenders(t *meta.Table) string {
 	for _, c := range t.Columns {
 		named := strings.EqualFold(c.Name, "time") || strings.EqualFold(c.Name, "timestamp")

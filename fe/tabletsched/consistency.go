@@ -230,7 +230,7 @@ func (c *Checker) plan(tabletID int64) (*comparison, error) {
 }
 
 // ask has each BE sum up its replica; one that cannot is left out. A damaged one gets a sum of its
-// own. Its BE takes it out of service, but not in 0.3.0, where it fails the second time too.
+// own. Its BE takes it out of service.
 func (k *comparison) ask(ctx context.Context, o CheckOrders) {
 	k.sums = make([]*bepb.CheckTabletReply, len(k.replicas))
 	errs := make([]error, len(k.replicas))

@@ -11,7 +11,7 @@ import (
 const fetchTimeout = 3 * Timeout
 
 // FramesAfter is wal.Manager.FramesAfter on the other holder of a group. conn serves nothing else,
-// and is of no use after an error. Release 0.3.0 does not know the question, and hangs up.
+// and is of no use after an error.
 func FramesAfter(conn Conn, label string, after wal.Position) ([]byte, error) {
 	silence := time.AfterFunc(fetchTimeout, conn.Close)
 	send(conn, message{kind: Fetch, id: uint64(after.Sum), number: uint64(after.Offset), body: []byte(label)})

@@ -19,7 +19,7 @@ func closeWithChecksum(keys []byte) []byte {
 	return fmt.Appendf(nil, "%s%s\"%08x\"}\n", keys, checksumKey, crc32.ChecksumIEEE(keys))
 }
 
-// FailsChecksum reports whether a JSON file has changed since WithChecksum. Files of releases up to 0.5.0 have no checksum, and pass.
+// FailsChecksum reports whether a JSON file has changed since WithChecksum. Older files have no checksum, and pass.
 func FailsChecksum(file []byte) bool {
 	keys, _, found := bytes.Cut(file, []byte(checksumKey))
 	return found && !bytes.Equal(file, closeWithChecksum(keys))

@@ -1323,7 +1323,7 @@ type DirectReply struct {
 	Body        []byte                 `protobuf:"bytes,3,opt,name=body,proto3" json:"body,omitempty"`
 	// headers are those that depend on what was stored.
 	Headers map[string]string `protobuf:"bytes,4,rep,name=headers,proto3" json:"headers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// The tables that took all their rows, and what went wrong with the others. Releases up to 0.7.0 send neither.
+	// The tables that took all their rows, and what went wrong with the others.
 	Accepted      []string         `protobuf:"bytes,5,rep,name=accepted,proto3" json:"accepted,omitempty"`
 	Refusals      []*DirectRefusal `protobuf:"bytes,6,rep,name=refusals,proto3" json:"refusals,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1619,7 +1619,7 @@ type LoadDataReply struct {
 	Filtered int64                  `protobuf:"varint,2,opt,name=filtered,proto3" json:"filtered,omitempty"`
 	// What the client should know about filtered rows or a late publish.
 	Warnings []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// stream_load repeats the head's when the body is asked for. A BE of 0.2.0 does not know it.
+	// stream_load repeats the head's when the body is asked for.
 	StreamLoad bool `protobuf:"varint,4,opt,name=stream_load,json=streamLoad,proto3" json:"stream_load,omitempty"`
 	// With stream_load, the last reply is this alone: the JSON that a Stream Load answers.
 	Answer        []byte `protobuf:"bytes,5,opt,name=answer,proto3" json:"answer,omitempty"`
@@ -2090,7 +2090,7 @@ func (x *HasKeysRequest) GetMeasure() []*ColumnDesc {
 type HasKeysReply struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Found []bool                 `protobuf:"varint,1,rep,packed,name=found,proto3" json:"found,omitempty"`
-	// In bytes. There are none if the key has no row, or from a backend before 0.4.0.
+	// In bytes. There are none if the key has no row.
 	Sizes         []int64 `protobuf:"varint,2,rep,packed,name=sizes,proto3" json:"sizes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -6115,7 +6115,7 @@ type QueryRequest struct {
 	Picks []int32 `protobuf:"varint,16,rep,packed,name=picks,proto3" json:"picks,omitempty"`
 	// tell_short_year allows a chunk with short_year.
 	TellShortYear bool `protobuf:"varint,17,opt,name=tell_short_year,json=tellShortYear,proto3" json:"tell_short_year,omitempty"`
-	// filtered is a hint of releases up to 0.5.0, and is ignored.
+	// filtered is ignored.
 	Filtered bool `protobuf:"varint,18,opt,name=filtered,proto3" json:"filtered,omitempty"`
 	// unjoined says that sql is one SELECT from one table, without windows. That only makes it faster.
 	Unjoined bool `protobuf:"varint,19,opt,name=unjoined,proto3" json:"unjoined,omitempty"`
@@ -7349,11 +7349,10 @@ type StatusReply struct {
 	Tables []*TableActivity `protobuf:"bytes,2,rep,name=tables,proto3" json:"tables,omitempty"`
 	// Their loads together in each of the last whole seconds, newest first.
 	Seconds []*LoadSecond `protobuf:"bytes,3,rep,name=seconds,proto3" json:"seconds,omitempty"`
-	// Releases up to 0.6.0 send none.
-	Vitals *Vitals `protobuf:"bytes,4,opt,name=vitals,proto3" json:"vitals,omitempty"`
+	Vitals  *Vitals       `protobuf:"bytes,4,opt,name=vitals,proto3" json:"vitals,omitempty"`
 	// That of the BE's copy of the catalog, in the answer to a ping.
 	CatalogIndex uint64 `protobuf:"varint,5,opt,name=catalog_index,json=catalogIndex,proto3" json:"catalog_index,omitempty"`
-	// The BE has a lease on that copy. Releases up to 0.7.0 never say so.
+	// The BE has a lease on that copy.
 	CatalogLeased bool `protobuf:"varint,6,opt,name=catalog_leased,json=catalogLeased,proto3" json:"catalog_leased,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -7609,7 +7608,7 @@ type LoadSecond struct {
 	Rows   int64                  `protobuf:"varint,3,opt,name=rows,proto3" json:"rows,omitempty"`
 	// The buckets of a pulse.Latencies.
 	Latencies []uint32 `protobuf:"varint,4,rep,packed,name=latencies,proto3" json:"latencies,omitempty"`
-	// As in pulse.Second. Releases up to 0.7.0 send neither.
+	// As in pulse.Second.
 	Commits       int64 `protobuf:"varint,5,opt,name=commits,proto3" json:"commits,omitempty"`
 	DelayUs       int64 `protobuf:"varint,6,opt,name=delay_us,json=delayUs,proto3" json:"delay_us,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -8203,11 +8202,11 @@ type MeasureTabletReply struct {
 	// Neither is set while a DELETE may or may not have left some rows.
 	HasRows bool `protobuf:"varint,2,opt,name=has_rows,json=hasRows,proto3" json:"has_rows,omitempty"`
 	Empty   bool `protobuf:"varint,3,opt,name=empty,proto3" json:"empty,omitempty"`
-	// No row is in S3. 0.6.0 never says so, and adds the size of its objects to bytes.
+	// No row is in S3.
 	Local bool `protobuf:"varint,4,opt,name=local,proto3" json:"local,omitempty"`
 	// What compactions have added to its files. That is not part of bytes.
 	GrownBytes int64 `protobuf:"varint,5,opt,name=grown_bytes,json=grownBytes,proto3" json:"grown_bytes,omitempty"`
-	// The most that bytes can become without new rows. 0.7.0 does not say.
+	// The most that bytes can become without new rows.
 	MostBytes     int64 `protobuf:"varint,6,opt,name=most_bytes,json=mostBytes,proto3" json:"most_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

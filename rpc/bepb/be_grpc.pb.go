@@ -80,7 +80,7 @@ type BackendClient interface {
 	CopyTablet(ctx context.Context, in *CopyTabletRequest, opts ...grpc.CallOption) (*CopyTabletReply, error)
 	// BuildIndex gives the files of a replica the word filters of their table's inverted indexes.
 	BuildIndex(ctx context.Context, in *BuildIndexRequest, opts ...grpc.CallOption) (*BuildIndexReply, error)
-	// MeasureTablet tells retention what a replica holds. 0.4.0 lacks it.
+	// MeasureTablet tells retention what a replica holds.
 	MeasureTablet(ctx context.Context, in *MeasureTabletRequest, opts ...grpc.CallOption) (*MeasureTabletReply, error)
 	// DistrustReplica takes a replica out of service until it is cloned anew: most
 	// others have other rows.
@@ -95,7 +95,7 @@ type BackendClient interface {
 	SaveTablets(ctx context.Context, in *SaveTabletsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[SavedTablet], error)
 	// RestoreTablet fills a replica of a new tablet from a repository, durably.
 	RestoreTablet(ctx context.Context, in *RestoreTabletRequest, opts ...grpc.CallOption) (*RestoreTabletReply, error)
-	// Trash tells the size of the trash, after emptying it if asked. A BE of 0.3.0 lacks this call.
+	// Trash tells the size of the trash, after emptying it if asked.
 	Trash(ctx context.Context, in *TrashRequest, opts ...grpc.CallOption) (*TrashReply, error)
 	// StreamLoads lists the finished Stream Loads that this BE remembers.
 	StreamLoads(ctx context.Context, in *StreamLoadsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[StreamLoadsReply], error)
@@ -110,7 +110,7 @@ type BackendClient interface {
 	// in a stream so that the FE learns at once that the BE has taken the call.
 	DirectWrite(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[DirectWriteRequest, DirectReply], error)
 	// PinFiles lists tablets as plain Parquet files, and keeps those readable for a while. Each
-	// tablet is in one reply or, with many files, in several. A BE of 0.2.0 lacks this call and the next.
+	// tablet is in one reply or, with many files, in several.
 	PinFiles(ctx context.Context, in *PinFilesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[PinFilesReply], error)
 	// RenewFiles keeps pinned files for longer.
 	RenewFiles(ctx context.Context, in *RenewFilesRequest, opts ...grpc.CallOption) (*RenewFilesReply, error)
@@ -525,7 +525,7 @@ type BackendServer interface {
 	CopyTablet(context.Context, *CopyTabletRequest) (*CopyTabletReply, error)
 	// BuildIndex gives the files of a replica the word filters of their table's inverted indexes.
 	BuildIndex(context.Context, *BuildIndexRequest) (*BuildIndexReply, error)
-	// MeasureTablet tells retention what a replica holds. 0.4.0 lacks it.
+	// MeasureTablet tells retention what a replica holds.
 	MeasureTablet(context.Context, *MeasureTabletRequest) (*MeasureTabletReply, error)
 	// DistrustReplica takes a replica out of service until it is cloned anew: most
 	// others have other rows.
@@ -540,7 +540,7 @@ type BackendServer interface {
 	SaveTablets(*SaveTabletsRequest, grpc.ServerStreamingServer[SavedTablet]) error
 	// RestoreTablet fills a replica of a new tablet from a repository, durably.
 	RestoreTablet(context.Context, *RestoreTabletRequest) (*RestoreTabletReply, error)
-	// Trash tells the size of the trash, after emptying it if asked. A BE of 0.3.0 lacks this call.
+	// Trash tells the size of the trash, after emptying it if asked.
 	Trash(context.Context, *TrashRequest) (*TrashReply, error)
 	// StreamLoads lists the finished Stream Loads that this BE remembers.
 	StreamLoads(*StreamLoadsRequest, grpc.ServerStreamingServer[StreamLoadsReply]) error
@@ -555,7 +555,7 @@ type BackendServer interface {
 	// in a stream so that the FE learns at once that the BE has taken the call.
 	DirectWrite(grpc.BidiStreamingServer[DirectWriteRequest, DirectReply]) error
 	// PinFiles lists tablets as plain Parquet files, and keeps those readable for a while. Each
-	// tablet is in one reply or, with many files, in several. A BE of 0.2.0 lacks this call and the next.
+	// tablet is in one reply or, with many files, in several.
 	PinFiles(*PinFilesRequest, grpc.ServerStreamingServer[PinFilesReply]) error
 	// RenewFiles keeps pinned files for longer.
 	RenewFiles(context.Context, *RenewFilesRequest) (*RenewFilesReply, error)

@@ -897,9 +897,8 @@ type StatusReply struct {
 	CallerTerm    uint64 `protobuf:"varint,15,opt,name=caller_term,json=callerTerm,proto3" json:"caller_term,omitempty"`
 	CallerApplied uint64 `protobuf:"varint,16,opt,name=caller_applied,json=callerApplied,proto3" json:"caller_applied,omitempty"`
 	// Its port of Arrow Flight SQL, 0 if it has none.
-	FlightPort int32 `protobuf:"varint,17,opt,name=flight_port,json=flightPort,proto3" json:"flight_port,omitempty"`
-	Site       *Site `protobuf:"bytes,18,opt,name=site,proto3" json:"site,omitempty"`
-	// Releases up to 0.6.0 send none.
+	FlightPort    int32           `protobuf:"varint,17,opt,name=flight_port,json=flightPort,proto3" json:"flight_port,omitempty"`
+	Site          *Site           `protobuf:"bytes,18,opt,name=site,proto3" json:"site,omitempty"`
 	Health        *FrontendHealth `protobuf:"bytes,19,opt,name=health,proto3" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1225,7 +1224,7 @@ func (x *FrontendHealth) GetStarting() []int64 {
 	return nil
 }
 
-// Site has a node's keys zone and machine. Releases up to 0.5.0 send none.
+// Site has a node's keys zone and machine.
 type Site struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Zone          string                 `protobuf:"bytes,1,opt,name=zone,proto3" json:"zone,omitempty"`
@@ -1611,12 +1610,12 @@ type RegisterRequest struct {
 	// The newest feature level that the build knows.
 	FeatureLevel uint32 `protobuf:"varint,17,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	// What the backend remembers of the metadata: its last epoch, the newest entry of the log that it has heard of,
-	// and the last durable version of each of its partitions. Releases up to 0.5.0 send none of these.
+	// and the last durable version of each of its partitions.
 	MetaEpoch uint64          `protobuf:"varint,18,opt,name=meta_epoch,json=metaEpoch,proto3" json:"meta_epoch,omitempty"`
 	LogMark   *LogMark        `protobuf:"bytes,19,opt,name=log_mark,json=logMark,proto3" json:"log_mark,omitempty"`
 	Published map[int64]int64 `protobuf:"bytes,20,rep,name=published,proto3" json:"published,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	Site      *Site           `protobuf:"bytes,21,opt,name=site,proto3" json:"site,omitempty"`
-	// When the process started, by its own clock. Releases up to 0.7.0 send 0.
+	// When the process started, by its own clock.
 	StartedMs     int64 `protobuf:"varint,22,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1992,16 +1991,15 @@ type HeartbeatRequest struct {
 	// Missing if the leader has them already.
 	Findings *Findings `protobuf:"bytes,30,opt,name=findings,proto3" json:"findings,omitempty"`
 	// Missing if the backend serves no Arrow Flight.
-	Flight *FlightPort `protobuf:"bytes,14,opt,name=flight,proto3" json:"flight,omitempty"`
-	// Missing if the backend is of 0.3.0 or older.
-	TrashBytes *int64 `protobuf:"varint,40,opt,name=trash_bytes,json=trashBytes,proto3,oneof" json:"trash_bytes,omitempty"`
+	Flight     *FlightPort `protobuf:"bytes,14,opt,name=flight,proto3" json:"flight,omitempty"`
+	TrashBytes *int64      `protobuf:"varint,40,opt,name=trash_bytes,json=trashBytes,proto3,oneof" json:"trash_bytes,omitempty"`
 	// The sum of the storage.Shortage of its roots. It falls when one of them takes more writes.
 	Shortage int32 `protobuf:"varint,41,opt,name=shortage,proto3" json:"shortage,omitempty"`
 	// The newest term that the backend had heard of when it looked at its replicas.
 	Term uint64 `protobuf:"varint,15,opt,name=term,proto3" json:"term,omitempty"`
 	// The newest one that the backend has been sent.
 	LogMark *LogMark `protobuf:"bytes,42,opt,name=log_mark,json=logMark,proto3" json:"log_mark,omitempty"`
-	// The backend's mem_limit in bytes; 0 if the backend is of 0.5.0 or older.
+	// The backend's mem_limit in bytes.
 	MemoryLimit   int64 `protobuf:"varint,43,opt,name=memory_limit,json=memoryLimit,proto3" json:"memory_limit,omitempty"`
 	Site          *Site `protobuf:"bytes,16,opt,name=site,proto3" json:"site,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2853,14 +2851,14 @@ type ReplicaState struct {
 	// was not made.
 	Checksum        uint64 `protobuf:"varint,9,opt,name=checksum,proto3" json:"checksum,omitempty"`
 	ChecksumVersion int64  `protobuf:"varint,10,opt,name=checksum_version,json=checksumVersion,proto3" json:"checksum_version,omitempty"`
-	// Orders what one run of a BE says of a replica, here and in bepb. 0.3.0 sends none.
+	// Orders what one run of a BE says of a replica, here and in bepb.
 	Sequence uint64 `protobuf:"varint,20,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// See tablet.ColdState.
 	ColdId    uint64 `protobuf:"fixed64,21,opt,name=cold_id,json=coldId,proto3" json:"cold_id,omitempty"`
 	ColdBytes int64  `protobuf:"varint,22,opt,name=cold_bytes,json=coldBytes,proto3" json:"cold_bytes,omitempty"`
 	Warm      bool   `protobuf:"varint,23,opt,name=warm,proto3" json:"warm,omitempty"`
 	ColdDebt  int32  `protobuf:"varint,25,opt,name=cold_debt,json=coldDebt,proto3" json:"cold_debt,omitempty"`
-	// The part of bytes that deleted and replaced rows take. 0.6.0 sends none.
+	// The part of bytes that deleted and replaced rows take.
 	DeadBytes     int64 `protobuf:"varint,24,opt,name=dead_bytes,json=deadBytes,proto3" json:"dead_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3029,14 +3027,13 @@ type HeartbeatReply struct {
 	RoomReturns uint64 `protobuf:"varint,40,opt,name=room_returns,json=roomReturns,proto3" json:"room_returns,omitempty"`
 	// The metadata's clock.
 	ClockFsm int64 `protobuf:"varint,41,opt,name=clock_fsm,json=clockFsm,proto3" json:"clock_fsm,omitempty"`
-	// The silence after which a backend counts as dead. Releases up to 0.6.0 send 0.
+	// The silence after which a backend counts as dead.
 	DeadAfterMs int64 `protobuf:"varint,42,opt,name=dead_after_ms,json=deadAfterMs,proto3" json:"dead_after_ms,omitempty"`
 	// As in Hints.
 	Suspects map[int64]Suspicion `protobuf:"bytes,43,rep,name=suspects,proto3" json:"suspects,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value,enum=dorisgo.fepb.Suspicion"`
-	// The number of tables that share the cluster's budget of commits. Releases up to 0.7.0 send 0.
+	// The number of tables that share the cluster's budget of commits.
 	ActiveTables int32 `protobuf:"varint,50,opt,name=active_tables,json=activeTables,proto3" json:"active_tables,omitempty"`
 	// These let a backend route direct writes as the frontends route INSERTs. The first four are as in Hints, but tables spread sooner.
-	// Releases up to 0.7.0 send none.
 	Stopping   []int64         `protobuf:"varint,51,rep,packed,name=stopping,proto3" json:"stopping,omitempty"`
 	Full       []int64         `protobuf:"varint,52,rep,packed,name=full,proto3" json:"full,omitempty"`
 	Spread     map[int64]int32 `protobuf:"bytes,53,rep,name=spread,proto3" json:"spread,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
@@ -3996,7 +3993,6 @@ type CommitRequest struct {
 	Tokens  []byte  `protobuf:"bytes,12,opt,name=tokens,proto3" json:"tokens,omitempty"`
 	Repeats int64   `protobuf:"varint,13,opt,name=repeats,proto3" json:"repeats,omitempty"`
 	Holders []int64 `protobuf:"varint,14,rep,packed,name=holders,proto3" json:"holders,omitempty"`
-	// Backends of 0.4.0 and 0.5.0 send name and next.
 	// The load for which a transaction that was begun ahead is committed. Only its request_id,
 	// label and timeout_ms count.
 	Name *BeginRequest `protobuf:"bytes,15,opt,name=name,proto3" json:"name,omitempty"`
@@ -5638,7 +5634,7 @@ type WatchCatalogRequest struct {
 	BackendId int64                  `protobuf:"varint,1,opt,name=backend_id,json=backendId,proto3" json:"backend_id,omitempty"`
 	// The log index that the BE's copy has reached, 0 without one.
 	From uint64 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`
-	// The BE reads CatalogEvent.changed_tables, which 0.7.0 does not.
+	// The BE reads CatalogEvent.changed_tables.
 	TakesChanges  bool `protobuf:"varint,3,opt,name=takes_changes,json=takesChanges,proto3" json:"takes_changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -6687,7 +6683,7 @@ type Hints struct {
 	Flight map[int64]*FlightPort `protobuf:"bytes,4,rep,name=flight,proto3" json:"flight,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// What the leader's pings have found, by backend.
 	Suspects map[int64]Suspicion `protobuf:"bytes,5,rep,name=suspects,proto3" json:"suspects,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value,enum=dorisgo.fepb.Suspicion"`
-	// The BE of each table that has left its first choice, so that the tables are spread evenly. 0.7.0 ignores it.
+	// The BE of each table that has left its first choice, so that the tables are spread evenly.
 	Moved         map[int64]int64 `protobuf:"bytes,6,rep,name=moved,proto3" json:"moved,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -100,9 +100,9 @@ type FrontendClient interface {
 	CheckToken(ctx context.Context, in *CheckTokenRequest, opts ...grpc.CallOption) (*CheckTokenReply, error)
 	// ReportLogin has the leader count a failed login, or forget a user's failures after a success. From feature level 5 on.
 	ReportLogin(ctx context.Context, in *ReportLoginRequest, opts ...grpc.CallOption) (*ReportLoginReply, error)
-	// MayStop asks the leader whether a majority needs a node that an upgrade restarts. Releases up to 0.6.0 lack it.
+	// MayStop asks the leader whether a majority needs a node that an upgrade restarts.
 	MayStop(ctx context.Context, in *MayStopRequest, opts ...grpc.CallOption) (*MayStopReply, error)
-	// Replaceable asks the leader which replicas of a backend could be cloned from others. Releases up to 0.7.0 lack it.
+	// Replaceable asks the leader which replicas of a backend could be cloned from others.
 	Replaceable(ctx context.Context, in *ReplaceableRequest, opts ...grpc.CallOption) (*ReplaceableReply, error)
 	// StateHash is the hash of any frontend's state after the newest compare_state
 	// command.
@@ -115,7 +115,7 @@ type FrontendClient interface {
 	Processes(ctx context.Context, in *ProcessesRequest, opts ...grpc.CallOption) (*ProcessesReply, error)
 	// Kill ends one of them, or what it runs.
 	Kill(ctx context.Context, in *KillRequest, opts ...grpc.CallOption) (*KillReply, error)
-	// SlowQueries lists the latest slow statements of this frontend. One of 0.3.0 lacks this call.
+	// SlowQueries lists the latest slow statements of this frontend.
 	SlowQueries(ctx context.Context, in *SlowQueriesRequest, opts ...grpc.CallOption) (*SlowQueriesReply, error)
 	// Redirect answers an HTTP request that another frontend got: a Stream Load, or one to the Iceberg catalog.
 	Redirect(ctx context.Context, in *RedirectRequest, opts ...grpc.CallOption) (*RedirectReply, error)
@@ -493,9 +493,9 @@ type FrontendServer interface {
 	CheckToken(context.Context, *CheckTokenRequest) (*CheckTokenReply, error)
 	// ReportLogin has the leader count a failed login, or forget a user's failures after a success. From feature level 5 on.
 	ReportLogin(context.Context, *ReportLoginRequest) (*ReportLoginReply, error)
-	// MayStop asks the leader whether a majority needs a node that an upgrade restarts. Releases up to 0.6.0 lack it.
+	// MayStop asks the leader whether a majority needs a node that an upgrade restarts.
 	MayStop(context.Context, *MayStopRequest) (*MayStopReply, error)
-	// Replaceable asks the leader which replicas of a backend could be cloned from others. Releases up to 0.7.0 lack it.
+	// Replaceable asks the leader which replicas of a backend could be cloned from others.
 	Replaceable(context.Context, *ReplaceableRequest) (*ReplaceableReply, error)
 	// StateHash is the hash of any frontend's state after the newest compare_state
 	// command.
@@ -508,7 +508,7 @@ type FrontendServer interface {
 	Processes(context.Context, *ProcessesRequest) (*ProcessesReply, error)
 	// Kill ends one of them, or what it runs.
 	Kill(context.Context, *KillRequest) (*KillReply, error)
-	// SlowQueries lists the latest slow statements of this frontend. One of 0.3.0 lacks this call.
+	// SlowQueries lists the latest slow statements of this frontend.
 	SlowQueries(context.Context, *SlowQueriesRequest) (*SlowQueriesReply, error)
 	// Redirect answers an HTTP request that another frontend got: a Stream Load, or one to the Iceberg catalog.
 	Redirect(context.Context, *RedirectRequest) (*RedirectReply, error)

@@ -26,7 +26,7 @@ const (
 	callDone   = 0
 	callFailed = 1
 	// restUnread is the last message of a server that stops in order: it has read none of the calls that have no answer.
-	// Its id is 0, which no call has, so releases up to 0.7.0 ignore it.
+	// Its id is 0, which no call has.
 	restUnread = 2
 
 	headBytes = 1 + 8

@@ -25,7 +25,7 @@ const (
 	minCompressed = 4 << 10
 )
 
-// compressionFor is the acceptor's choice. Releases up to 0.6.0 name no zone, and ignore the dialer's.
+// compressionFor is the acceptor's choice.
 func (h *hello) compressionFor(zone string) string {
 	// The HTTP server of 0.8.0 must see the TLS connection itself.
 	if zone == "" || h.Zone == "" || zone == h.Zone || h.Service == relayService {

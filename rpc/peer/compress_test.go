@@ -87,7 +87,6 @@ func TestBadFramesEndTheConnection(t *testing.T) {
 	}
 }
 
-// A node of 0.6.0 is like one without a zone.
 func TestOnlyOtherZonesCompress(t *testing.T) {
 	for _, c := range []struct {
 		dialer, acceptor, service string
