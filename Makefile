@@ -326,7 +326,7 @@ next: compiler
 
 .PHONY: chaos
 ## chaos: three FEs and three BEs in containers under load and faults for DURATION (docs/internals/testing.md).
-## FROM=0.5.0 or FROM=last starts them on that release.
+## FROM=last starts them on the last release.
 chaos: build next
 	$(if $(FROM),./tools/release build $(FROM) bin/dorisgo-released)
 	cd cluster-test && $(if $(FROM),CHAOS_BINARY=../bin/dorisgo-released) $(GO_TEST) -exec '$(RETRY)' -count=1 -timeout 0 -v .

@@ -10,12 +10,12 @@ import (
 )
 
 // references are looked up instead of read, so they may be longer than a guide.
-var references = []string{"configuration.md", "functions.md", "http.md", "metrics.md", "troubleshooting.md"}
+var references = []string{"configuration.md", "functions.md", "http.md", "metrics.md", "troubleshooting.md", "upgrading.md"}
 
 // withoutExceptions are the pages that teach no single task, and those whose exceptions are in the guides that they link to.
 var withoutExceptions = []string{
 	"README.md", "alerts.md", "benchmarks.md", "compatibility.md", "concepts.md", "faq.md", "glossary.md", "install.md", "limits.md",
-	"operations.md", "production.md", "releases.md", "settings.md", "table-design.md", "tool.md", "upgrading.md",
+	"operations.md", "production.md", "releases.md", "settings.md", "table-design.md", "tool.md",
 }
 
 func TestEveryPageIsInTheNavigation(t *testing.T) {
@@ -47,7 +47,7 @@ func TestGuidesAreShortAndEndWithTheirExceptions(t *testing.T) {
 		if len(page) > maxBytes {
 			t.Errorf("docs/%s has %d bytes; keep it to %d, by cutting cases that an error explains", name, len(page), maxBytes)
 		}
-		if strings.HasPrefix(name, "upgrading/") || slices.Contains(withoutExceptions, name) {
+		if slices.Contains(withoutExceptions, name) {
 			continue
 		}
 		if last := max(0, strings.LastIndex(page, "\n## ")); !exceptions.MatchString(page[last:]) {

@@ -7,22 +7,27 @@ import (
 )
 
 // An operator must see what can stop an upgrade without reading the whole page.
-func TestEachReleaseHasAFewUpgradeSteps(t *testing.T) {
+func TestUpgradingBeginsWithAFewSteps(t *testing.T) {
 	const maxSteps = 6
-	step := regexp.MustCompile(`(?m)^\d+\. `)
 	releases := regexp.MustCompile(`(?m)^\| (\d+\.\d+\.\d+) \|`).FindAllStringSubmatch(read(t, "releases.md"), -1)
 	if len(releases) == 0 {
 		t.Fatal("releases.md lists no release")
 	}
-	index := read(t, "upgrading.md")
-	for _, release := range releases {
-		page := "upgrading/from-" + release[1] + ".md"
-		if !strings.Contains(index, "]("+page+")") {
-			t.Errorf("upgrading.md does not link to %s", page)
-		}
-		start, _, _ := strings.Cut(read(t, page), "\n## ")
-		if steps := len(step.FindAllString(start, -1)); steps == 0 || steps > maxSteps {
-			t.Errorf("%s begins with %d steps, want 1 to %d", page, steps, maxSteps)
+	first := strings.Split(read(t, "upgrading.md"), "\n## ")[1]
+	if title := "From " + releases[len(releases)-1][1]; !strings.HasPrefix(first, title+"\n") {
+		t.Errorf("upgrading.md must begin with the section %s", title)
+	}
+	if steps := len(regexp.MustCompile(`(?m)^\d+\. `).FindAllString(first, -1)); steps == 0 || steps > maxSteps {
+		t.Errorf("upgrading.md begins with %d steps, want 1 to %d", steps, maxSteps)
+	}
+}
+
+func TestReleasedVersionsHaveAFewChangelogLines(t *testing.T) {
+	const maxLines = 8
+	for _, section := range strings.Split(read(t, "../CHANGELOG.md"), "\n## ")[1:] {
+		title, _, _ := strings.Cut(section, "\n")
+		if lines := strings.Count(section, "\n- "); lines > maxLines && !strings.HasSuffix(title, "(unreleased)") {
+			t.Errorf("the changelog has %d lines for %s: keep %d, and move the upgrade steps to upgrading.md", lines, title, maxLines)
 		}
 	}
 }

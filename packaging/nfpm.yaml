@@ -19,7 +19,6 @@ contents:
   - {src: usr/lib/systemd/system/*, dst: /usr/lib/systemd/system/}
   - {src: usr/share/doc/dorisgo/conf/*, dst: /etc/dorisgo/, type: config|noreplace}
   - {src: usr/share/doc/dorisgo/*.md.gz, dst: /usr/share/doc/dorisgo/}
-  - {src: usr/share/doc/dorisgo/upgrading/*, dst: /usr/share/doc/dorisgo/upgrading/}
   - {src: usr/share/man/man1/*, dst: /usr/share/man/man1/}
   - {src: usr/share/bash-completion/completions/*, dst: /usr/share/bash-completion/completions/}
   - {src: usr/share/fish/vendor_completions.d/*, dst: /usr/share/fish/vendor_completions.d/}

@@ -81,16 +81,7 @@ nav:
       - docs/backup.md
       - docs/alerts.md
       - docs/troubleshooting.md
-      - Upgrading:
-          - docs/upgrading.md
-          - docs/upgrading/from-0.8.0.md
-          - docs/upgrading/from-0.7.0.md
-          - docs/upgrading/from-0.6.0.md
-          - docs/upgrading/from-0.5.0.md
-          - docs/upgrading/from-0.4.0.md
-          - docs/upgrading/from-0.3.0.md
-          - docs/upgrading/from-0.2.0.md
-          - docs/upgrading/from-0.1.0.md
+      - docs/upgrading.md
   - Look up:
       - docs/glossary.md
       - docs/tool.md
