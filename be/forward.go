@@ -49,6 +49,7 @@ func (f *forwarder) Route(t *meta.Table, async bool, refused []int64) int64 {
 	}
 	table := router.TableOf(t, zone)
 	table.Here = f.peers.Self
+	table.OneBE = table.OneBE || async && !t.Spreads()
 	id, err := f.router.Group(table, backends)
 	if err == nil && async && !table.OneBE && f.isFar(id) {
 		table.Zone = zoneOf(f.peers.Self, backends)

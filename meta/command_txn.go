@@ -167,7 +167,7 @@ func (s *State) admit(c *BeginTxn) error {
 	if t.Epoch != c.TableEpoch || t.SchemaVersion != c.SchemaVersion {
 		return doriserr.New(doriserr.SchemaChanged, "%s", schemaChanged)
 	}
-	if t.Ordered() && !t.Props.MergePoints && c.Group != nil && c.Group.Async && !c.Group.Restored {
+	if t.Ordered() && c.Group != nil && c.Group.Async && !c.Group.Restored {
 		return s.book.CheckOrderer(t.ID, c.Owner.BackendID)
 	}
 	return nil
@@ -343,7 +343,7 @@ func (s *State) commit(c *txn.Commit) (Result, error) {
 			return Result{ID: t.ID, Txn: t}, err
 		}
 		c.Ordered, c.Sequenced = table.Ordered(), table.Sequence() != ""
-		c.Spread = table.Props.MergePoints
+		c.Unranked = table.Props.MergePoints
 		if o := table.OverwriteOf(t.ID); o != nil && o.Read != nil { // its rows are older than those of any open group
 			c.Ordered = false
 		}

@@ -26,7 +26,7 @@ func (s *State) LeaseAwaits(c *BeginTxn) (groups []*txn.Txn) {
 	for _, u := range c.Uses {
 		switch t := s.tables[u.TableID]; {
 		case t == nil:
-		case u.Read:
+		case u.Read, t.Props.MergePoints:
 			groups = append(groups, s.book.Unread(t.ID, c.Barrier, t.TruncatedEpoch())...)
 		case t.Ordered():
 			groups = append(groups, s.book.Awaited(t.ID, c.Barrier)...)

@@ -39,6 +39,9 @@ func (t *Table) Ordered() bool {
 	return t.Keys != DuplicateKeys && t.Sequence() == "" || t.Props.MergePoints
 }
 
+// Spreads reports whether the table's async loads may go to several backends at a time.
+func (t *Table) Spreads() bool { return t.Keys == DuplicateKeys && !t.Ordered() }
+
 // Replaces reports whether the table has a REPLACE or REPLACE_IF_NOT_NULL column.
 func (t *Table) Replaces() bool {
 	return slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Aggregation.Replaces() })

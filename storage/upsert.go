@@ -209,7 +209,7 @@ func (u upserts) mergePoints(e *Engine, decided *upsert, rowsets []*pendingRowse
 		return before.Reader
 	}
 	decided.whole = u.newCompletion(e, t)
-	oldest := entry.CountsAs == 1 // version 1 is empty
+	oldest := entry.CountsAs != 0 // the copy of a schema change, or a lost group that was found again
 	err := decided.whole.MergePoints(forPublish(context.Background()), t.Series(), open, nodesOf(rowsets), version, oldest)
 	if before == nil {
 		return err

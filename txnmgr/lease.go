@@ -90,11 +90,17 @@ func (m *Manager) awaitAcknowledged(ctx context.Context, ended <-chan struct{}, 
 func stranded(s *meta.State, uses []txn.Use, groups []*txn.Txn) error {
 	for _, g := range groups {
 		reads := slices.ContainsFunc(uses, func(u txn.Use) bool { return u.Read && u.TableID == g.TableID })
-		if be := s.AwaitedBackend(g); be != nil && (reads || !g.Passable()) {
+		if be := s.AwaitedBackend(g); be != nil && (reads || !g.Passable() || hasPoints(s, g.TableID)) {
 			return doriserr.New(doriserr.Blocked, "the statement must follow acknowledged rows that backend %d has not committed yet (label %s), and that backend is down: start it, and try again", be.ID, g.Label)
 		}
 	}
 	return nil
+}
+
+// hasPoints reports whether a table merges points, so that no writer passes its groups.
+func hasPoints(s *meta.State, tableID int64) bool {
+	t := s.Table(tableID)
+	return t != nil && t.Props.MergePoints
 }
 
 // Abort ends a transaction, and wakes those who wait for it.
@@ -134,7 +140,7 @@ func (m *Manager) proposeInOrder(ctx context.Context, c meta.Command, ended <-ch
 
 // awaitedBy returns the groups that keep c from committing t, and the table that t reads, if any.
 func awaitedBy(s *meta.State, c meta.Command, t *txn.Txn) ([]*txn.Txn, []txn.Use) {
-	if commit, ok := c.(*meta.CommitTxn); !ok || !commit.Partial {
+	if commit, ok := c.(*meta.CommitTxn); (!ok || !commit.Partial) && !hasPoints(s, t.TableID) {
 		return s.Awaited(t), nil
 	}
 	uses := []txn.Use{{TableID: t.TableID, Read: true}}

@@ -56,7 +56,7 @@ func (w *Writer) forward(ctx context.Context, g *GroupLoad) (ack groupcommit.Ack
 	if to == 0 || to == w.BackendID {
 		return ack, false, nil
 	}
-	if g.Table.Keys == meta.DuplicateKeys && w.forwardRates.add(g.Table.ID) > maxForwardRate {
+	if g.Table.Spreads() && w.forwardRates.add(g.Table.ID) > maxForwardRate {
 		return ack, false, nil
 	}
 	encoded := buffer.Get(g.Block.Bytes() + 2*g.Block.NumCols() + binary.MaxVarintLen64)
@@ -135,15 +135,18 @@ func (r *loadRates) add(tableID int64) int {
 	return r.last[tableID]
 }
 
-// errSaturated sends a forwarded load on to another backend.
-var errSaturated = doriserr.New(doriserr.NotAdmitted, "this backend gets the table's rows faster than it can commit them")
-
-// overflows reports whether a forwarded load should go to another backend instead of waiting here, so that a hot table
+// overflow refuses a forwarded load that should go to another backend instead of waiting here, so that a hot table
 // spreads over as many backends as it needs. As with INSERTs, only DUPLICATE KEY tables do.
-func (w *Writer) overflows(item *bepb.LoadItem) bool {
+func (w *Writer) overflow(item *bepb.LoadItem) error {
+	const text = "this backend gets the table's rows faster than it can commit them"
 	if !item.Forwarded || !w.Groups.Saturated(item.TableId) {
-		return false
+		return nil
 	}
-	t, known := w.Tables.Catalog.TableByID(item.TableId)
-	return known && t.Keys == meta.DuplicateKeys
+	switch t, known := w.Tables.Catalog.TableByID(item.TableId); {
+	case known && t.Spreads():
+		return doriserr.New(doriserr.NotAdmitted, text)
+	case known && t.Props.MergePoints: // any other backend runs the load as sync, so the sender may as well keep it
+		return doriserr.New(doriserr.ExceededLimit, text)
+	}
+	return nil
 }

@@ -53,8 +53,8 @@ func (s *Service) HandleBatch(requests []*peer.Request[*bepb.LoadItem]) {
 	var same [][]joinedLoad
 	start := time.Now()
 	for _, r := range requests {
-		if s.w.overflows(r.Message) {
-			r.Answer(nil, errSaturated)
+		if err := s.w.overflow(r.Message); err != nil {
+			r.Answer(nil, err)
 			continue
 		}
 		if entered := s.inflight.Enter(); !entered {

@@ -51,7 +51,7 @@ type activity struct {
 
 // add notes the commit of an async group.
 func (a *activeTables) add(t *meta.Table, group *txn.Txn, bytes int64, now time.Time) {
-	if t.Keys == meta.DuplicateKeys {
+	if t.Spreads() {
 		over := activeFor
 		if !t.AutoInterval() {
 			over = max(over, t.GroupInterval())

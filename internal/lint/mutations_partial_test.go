@@ -11,7 +11,7 @@ var partialMutations = []mutation{
 
 	{"acknowledged-rows-first: also before a partial update", "txnmgr/earlier.go", `Read: true`, `Read: false`, "test/testcluster", "TestPartialInserts"},
 
-	{"partial-updates: no group is passed", "meta/txn/order.go", `if r.Partial {`, `if false {`, "meta", "TestAPartialUpdatePassesNoGroup"},
+	{"partial-updates: no group is passed", "meta/txn/order.go", `r.Partial || r.Unranked`, `r.Unranked`, "meta", "TestAPartialUpdatePassesNoGroup"},
 	{"partial-updates: a draft checks its keys", "be/write/partial_draft.go", `slices.Contains(isNew[:n], true)`, `slices.Contains(isNew[:0], true)`, "test/sim", "TestPartialUpdatesShareDrafts"},
 	{"partial-updates: a deleted row is not revived", "storage/pk/partial.go", `!live && given[n] == rowset.OnlyUpdate`, `false`, "storage", "TestPartialModel"},
 	{"partial-updates: a delete passes no values on", "storage/pk/partial.go", `m.rows.Col(m.sign).Int64(row) == 0`, `true`, "storage", "TestPartialModel"},

@@ -26,7 +26,8 @@ var uniqueMutations = []mutation{
 
 	{"merge-on-write: index and rowset are one batch", "storage/publish.go", `b.Check(decided.Finish(b))`, `b.Check(t.Root.WriteSync(func(own *record.Batch) { own.Check(decided.Finish(own)) }))`, "storage", "TestUniqueCrash"},
 	{"points: a clone resets the index", "storage/replica/clone.go", `t.series = nil`, ``, "storage", "TestPointsModel"},
-	{"points: groups commit in order", "meta/txn/order.go", `if !r.Spread {`, `if true {`, "test/sim", "TestACorrectionWinsAcrossAFailover"},
+	{"points: one backend has the async groups", "meta/command_txn.go", `if t.Ordered() && c.Group`, `if t.Ordered() && !t.Props.MergePoints && c.Group`, "test/sim", "TestACorrectionWinsInAHotTable"},
+	{"points: no group is passed", "meta/txn/order.go", `r.Partial || r.Unranked`, `r.Partial`, "test/sim", "TestACorrectionWinsAcrossAFailover"},
 	{"merge-on-write: versions in order", "storage/publish.go", `if p.Version > published+1 {`, `if false {`, "storage", "TestUniqueModel"},
 	{"merge-on-write: no merge past visible", "storage/replica/merge.go", `t.belowHole(visible)`, `t.belowHole(max(visible, published))`, "storage", "TestUniqueModel"},
 	{"merge-on-write: merged rows keep their addresses", "storage/rowio/deadrows.go", `rs.Seq, position+i))`, `rs.Seq, position+b.Rows()-1-i))`, "storage", "TestUniqueModel"},

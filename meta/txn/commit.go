@@ -22,8 +22,8 @@ type Commit struct {
 	// Ordered is set for UNIQUE KEY tables without a sequence column, Sequenced for those
 	// with one.
 	Ordered, Sequenced bool
-	// Spread says that several backends may have async groups of an Ordered table at a time.
-	Spread bool
+	// Unranked says that the rows of an Ordered table have no ranks. The commit then passes no async group, whose older values would win.
+	Unranked bool
 	// Targets take their place under a lease, by partition id. The caller has checked that
 	// the partitions exist.
 	Targets map[int64]Target

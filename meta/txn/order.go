@@ -74,25 +74,20 @@ func (b *Book) checkOrder(t *Txn, r *Commit, place CommitPlacement) (*Txn, error
 		byWitness := t.Owner.BackendID != t.Origin()
 		for _, id := range b.open[tableBackend{t.TableID, t.Origin()}] {
 			// A witness passes a group with one copy, which has to wait for the origin's return.
-			if g := b.txns[id]; id < t.ID && g.HasWAL() && (g.Witnessed() || !byWitness) {
+			if g := b.txns[id]; id < t.ID && g.HasWAL() && (g.Witnessed() || !byWitness || r.Unranked) {
 				return t, waitsFor(t, g)
 			}
 		}
-		if !r.Spread {
-			return t, nil
-		}
+		return t, nil
 	}
 	if t.Barrier == 0 {
 		next := *t
 		next.Barrier = b.nextID
-		if t.HasWAL() {
-			next.Barrier = t.ID // groups commit in the order in which they began
-		}
 		b.replace(t, &next)
 		t = &next
 	}
 	groups := b.Awaited(t.TableID, t.Barrier)
-	if r.Partial {
+	if r.Partial || r.Unranked {
 		groups = b.Unread(t.TableID, t.Barrier, place.TruncatedEpoch(t.TableID))
 	}
 	if len(groups) > 0 {

@@ -215,32 +215,6 @@ func (d *drawnTable) auditDevices() (wrong []string) {
 	return wrong
 }
 
-// The witness commits the first value seconds after another backend has taken its correction.
-func TestACorrectionWinsAcrossAFailover(t *testing.T) {
-	simulate(t, automatic, func(c *cluster) {
-		cl, at := c.client(), time.Now().UnixNano()
-		send := func(through *node, value int) {
-			c.until(time.Minute, "the point is acknowledged", func() bool {
-				return cl.sendLines(through, fmt.Sprintf("m n=%di %d", value, at))
-			})
-		}
-		send(c.fe[0], 1)
-		cl.mustExec(`ALTER TABLE d.m SET ("group_commit_interval_ms" = "2000")`)
-		time.Sleep(5 * time.Second)
-		origin := c.commitsOf("m").last
-		send(origin, 2)
-		origin.kill()
-		send(c.be[(slices.Index(c.be, origin)+1)%len(c.be)], 3)
-		time.Sleep(time.Minute)
-		origin.start()
-		c.until(time.Minute, "all nodes are up", c.up)
-		time.Sleep(10 * time.Second)
-		if values := c.measured("m"); !slices.Equal(values, []int64{3}) {
-			c.problem("the table has the values %v", values)
-		}
-	})
-}
-
 // groupLoads counts the loads that have joined a group on any backend, and the further requests that shared them.
 func (c *cluster) groupLoads() (loads, sharers int64) {
 	for _, b := range c.be {

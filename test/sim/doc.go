@@ -23,6 +23,7 @@
 //   - each drawn table has the rows that its model demands, none that it forbids, and no expired partition;
 //   - each acknowledged sample of a remote write is there, with the row of series by which PromQL finds it;
 //   - each small direct write has its own answer, and its good rows are there once if it was acknowledged, however often it was sent;
+//   - each Influx point has one row, whose value no acknowledged write has corrected;
 //   - no INSERT that was sent after a swap of tables is in the retired one;
 //   - all replicas of a tablet have the same rows, and all frontends the same metadata;
 //   - if the nodes have zones, each tablet is in as many of them as it can be;
@@ -66,7 +67,7 @@
 // # Features
 //
 // A seed also draws the features of two more tables from the list in features_test.go: table models,
-// partitions, retention, cooling, quotas, deletes, partial updates, overwrites, restores, schema changes, remote write and small direct writes.
+// partitions, retention, cooling, quotas, deletes, partial updates, overwrites, restores, schema changes, remote write, small direct writes and corrections of points.
 // One model (model_test.go) says which of their rows must be there, and which may be gone. The test prints how often each feature has acted.
 // A new feature is an entry in that list, and a name in TestEveryFeatureActs:
 //

@@ -96,7 +96,7 @@ func TestEveryFeatureActs(t *testing.T) {
 		{"aggregate key", "sets", "few keys", "automatic partitions", "bound in bytes", "repeated keys", "DELETE in a transaction", "remote write", "erasure of metrics"},
 		{"unique key", "dynamic partitions", "bound in bytes", "delete sign", "partial updates", "INSERT OVERWRITE", "rewriting schema change", "REPLACE WITH TABLE"},
 		{"automatic partitions", "retention by count", "storage policy", "quota of data", "quota of replicas", "TRUNCATE", "recycle bin", "DELETE in a transaction"},
-		{"automatic partitions", "bound in bytes", "rare loads", "growing overwrite", "RESTORE", "RECOVER PARTITION", "small direct writes"},
+		{"automatic partitions", "bound in bytes", "rare loads", "growing overwrite", "RESTORE", "RECOVER PARTITION", "small direct writes", "corrections of points"},
 	}
 	simulate(t, s, func(c *cluster) {
 		const leastDays, mostDays = 3, 20

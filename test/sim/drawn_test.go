@@ -48,6 +48,8 @@ type drawnTable struct {
 	metrics *metricTables
 	// devices is nil without small direct writes.
 	devices *deviceTable
+	// points is nil without corrections of points.
+	points *pointTable
 
 	mu sync.Mutex
 	// keys are all that were ever sent, in the order of their k.
@@ -299,6 +301,9 @@ func (d *drawnTable) audit(report reporter) {
 	}
 	if d.devices != nil {
 		wrong = append(wrong, d.auditDevices()...)
+	}
+	if d.points != nil {
+		wrong = append(wrong, d.points.audit(d.c)...)
 	}
 	for _, w := range wrong[:min(len(wrong), reported)] {
 		report("%s: %s", d.name, w)

@@ -152,6 +152,7 @@ var features = []*feature{
 	{name: "erasure of metrics", percent: 70, needs: []string{"remote write"}, every: 12 * time.Second, act: eraseMetrics},
 	{name: "REPLACE WITH TABLE", percent: 30, every: 2 * time.Second, act: swapTables},
 	{name: "small direct writes", percent: 40, every: time.Second, define: defineDevices, act: sendBurst},
+	{name: "corrections of points", percent: 40, every: time.Second, define: definePoints, act: correctPoint},
 }
 
 func expiryTrace(rule string) string {
