@@ -159,7 +159,7 @@ func (b *batch) commit(ctx context.Context, write func(context.Context) (Written
 			b.release()
 			return
 		}
-		if rest, rows, ok := b.leaveOut(err, &b.tokens, b.blk, int(b.rows)); ok {
+		if rest, rows, ok := b.leaveOut(err, &b.tokens, b.blk, b.tbl.Stored(), int(b.rows)); ok {
 			b.blk, b.rows = rest, int64(rows)
 			continue
 		}

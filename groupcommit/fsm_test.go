@@ -249,7 +249,7 @@ func (s *sink) Commit(ctx context.Context, t Txn, w Written, rows int64) (Outcom
 		}
 		res, err := s.apply(c)
 		if errors.Is(err, txn.ErrTokensTaken) {
-			return Outcome{}, &TokensTaken{s.state.TakenTokens(before, &c.Claim)}
+			return Outcome{}, &TokensTaken{s.state.TakenTokens(before, &c.Claim), s.state.Removals(before.TableID)}
 		}
 		if doriserr.Is(err, doriserr.Blocked) && before.HasWAL() {
 			s.early.Add(1)

@@ -306,7 +306,7 @@ func TestWhatCannotBeLeftOut(t *testing.T) {
 			rows = withBlock(t, newLoad(testTable(1), false, 0, 2)).Block
 		}
 		g := &group{t: &table{m: &Manager{}}}
-		if _, _, ok := g.leaveOut(&TokensTaken{[]txn.Holder{{Key: key}}}, k, rows, 2); ok || len(k.loads) != 1 {
+		if _, _, ok := g.leaveOut(&TokensTaken{Holders: []txn.Holder{{Key: key}}}, k, rows, nil, 2); ok || len(k.loads) != 1 {
 			t.Errorf("%s is left out", name)
 		}
 	}

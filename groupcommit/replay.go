@@ -311,7 +311,7 @@ func (p *parked) attempt(written func()) (err error) {
 			return p.drop()
 		}
 		var ok bool
-		if rows, _, ok = p.leaveOut(err, &tokens, rows, rows.Rows()); !ok {
+		if rows, _, ok = p.leaveOut(err, &tokens, rows, p.header.Columns, rows.Rows()); !ok {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta/txn"
+	"dorisgo/value"
 )
 
 // maxTokens seals a group: every frontend applies its commit in one step, in which
@@ -15,7 +16,11 @@ const maxTokens = 8192
 
 // TokensTaken is how a Sink's Commit refuses tokens that other transactions have. The
 // transaction stays open, and can be committed without those loads.
-type TokensTaken struct{ Holders []txn.Holder }
+type TokensTaken struct {
+	Holders []txn.Holder
+	// Removals may have taken rows of derived tokens out of the table.
+	Removals []*txn.Removal
+}
 
 // Error implements error.
 func (e *TokensTaken) Error() string { return txn.ErrTokensTaken.Error() }
@@ -61,8 +66,9 @@ func (k *tokens) addParts(parts []Part, first int) {
 	}
 }
 
-// without returns the tokens and the numbers of the rows, of total, that remain when some loads are cut out.
-func (k *tokens) without(total int, cut func(txn.Token) bool) (next tokens, keep []int32) {
+// without returns the tokens and the numbers of the rows, of total, that remain when some loads are cut out. cut may
+// spare some rows of such a load, which then keeps its token.
+func (k *tokens) without(total int, cut func(tokenLoad) (_ bool, spared []int32)) (next tokens, keep []int32) {
 	from := 0 // the rows before it are in keep, or cut out
 	keepUpTo := func(end int) {
 		for ; from < end; from++ {
@@ -71,10 +77,15 @@ func (k *tokens) without(total int, cut func(txn.Token) bool) (next tokens, keep
 	}
 	for _, l := range k.loads {
 		keepUpTo(l.first)
-		if cut(l.token) {
-			from += l.rows
-		} else {
+		isCut, spared := cut(l)
+		if !isCut {
 			next.add(l.token, len(keep), l.rows)
+			continue
+		}
+		from += l.rows
+		if len(spared) > 0 {
+			next.add(l.token, len(keep), len(spared))
+			keep = append(keep, spared...)
 		}
 	}
 	keepUpTo(total)
@@ -96,7 +107,7 @@ func (b *batch) mergeRepeats() {
 		return
 	}
 	clear(seen)
-	next, keep := b.tokens.without(int(b.rows), isRepeat)
+	next, keep := b.tokens.without(int(b.rows), func(l tokenLoad) (bool, []int32) { return isRepeat(l.token), nil })
 	b.t.m.counters.LeftOut.Add(int64(len(b.tokens.loads) - len(next.loads)))
 	b.tokens = next
 	b.blk = b.blk.Gather(keep)
@@ -116,9 +127,9 @@ func (k *tokens) claim() *txn.Claim {
 }
 
 // leaveOut takes the loads that err names, if it is a TokensTaken, out of k and out of the
-// total rows in blk, and returns the others. ok is false, and nothing has changed, if there
-// are no such loads, or if blk is nil and some rows would remain.
-func (g *group) leaveOut(err error, k *tokens, blk *block.Block, total int) (rest *block.Block, rows int, ok bool) {
+// total rows in blk, and returns the others. It spares the rows that the table has lost since. blk has the columns have.
+// ok is false, and nothing has changed, if there are no such loads, or if blk is nil and some rows may remain.
+func (g *group) leaveOut(err error, k *tokens, blk *block.Block, have []value.Column, total int) (rest *block.Block, rows int, ok bool) {
 	taken, ok := errors.AsType[*TokensTaken](err)
 	if !ok {
 		return nil, 0, false
@@ -129,15 +140,21 @@ func (g *group) leaveOut(err error, k *tokens, blk *block.Block, total int) (res
 	}
 	omitted := k.omitted
 	omitted.Holders = slices.Clip(omitted.Holders)
-	next, keep := k.without(total, func(t txn.Token) bool {
-		h := holders[t.Key]
-		if h != nil {
+	next, keep := k.without(total, func(l tokenLoad) (bool, []int32) {
+		h := holders[l.token.Key]
+		if h == nil {
+			return false, nil
+		}
+		lost := g.lostRows(l, h, taken.Removals, blk, have)
+		if len(lost) > 0 {
+			omitted.Restore(h, taken.Removals)
+		} else {
 			omitted.LeaveOut(h)
 		}
-		return h != nil
+		return true, lost
 	})
 	next.omitted = omitted
-	if len(keep) == total || blk == nil && len(keep) > 0 {
+	if len(keep) == total && len(omitted.Holders) == len(k.omitted.Holders) || blk == nil && len(keep) > 0 {
 		return nil, 0, false
 	}
 	g.t.m.counters.LeftOut.Add(int64(len(k.loads) - len(next.loads)))

@@ -43,7 +43,9 @@ func (r *Rows) checkPartition(b *block.Block, row int) (reason string) {
 		r.counts.Expired++
 		return unselected
 	}
-	if !r.o.Partitions.Expires(b, row) {
+	if r.o.Partitions.Expires(b, row) {
+		r.tooOld++
+	} else {
 		r.unplaced++
 	}
 	return reason
@@ -51,6 +53,9 @@ func (r *Rows) checkPartition(b *block.Block, row int) (reason string) {
 
 // Unplaced returns how many rows were filtered for lack of a partition that retention would keep.
 func (r *Rows) Unplaced() int64 { return r.unplaced }
+
+// TooOld returns how many rows were filtered since retention would drop them.
+func (r *Rows) TooOld() int64 { return r.tooOld }
 
 // expiredWarnings tell of the deletes that checkPartition has left out.
 func (r *Rows) expiredWarnings() []string {

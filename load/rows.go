@@ -70,8 +70,8 @@ type Rows struct {
 	err error
 	// stage has the rows that wait for their expressions, nil without any.
 	stage *stage
-	// unplaced counts the rows that were filtered for lack of a partition.
-	unplaced int64
+	// unplaced counts the rows that were filtered for lack of a partition, and tooOld those that were for their age.
+	unplaced, tooOld int64
 	// deleting is set during Delete.
 	deleting bool
 	// unseen are the fields of conditions that no row has had, if any was surveyed.

@@ -175,6 +175,11 @@ type Column struct {
 	ConvertedIn string
 }
 
+// Varies reports whether the tries of a load may give the column different values.
+func (c *Column) Varies() bool {
+	return c.AutoIncrement || c.Default != nil && (c.Default.Kind == DefaultCurrentTimestamp || c.Default.Kind == DefaultCurrentDate)
+}
+
 // TypeName is the type as it was declared.
 func (c *Column) TypeName() string { return cmp.Or(c.Declared, c.Type.String()) }
 

@@ -128,7 +128,7 @@ func (s *State) newPartitions(old []*Partition, epoch uint64) []*Partition {
 
 // putTable puts a table object into the State.
 func (s *State) putTable(t *Table) {
-	s.forgetDerivedBefore(t)
+	s.noteLostPartitions(t)
 	s.tables[t.ID] = t
 	s.place(t)
 }
@@ -140,7 +140,7 @@ func (s *State) putKept(t *Table) {
 		s.putTable(t)
 		return
 	}
-	s.forgetDerivedBefore(t)
+	s.noteLostPartitions(t)
 	r = new(*r)
 	r.Table, s.recycled[t.ID] = t, r
 	s.place(t)

@@ -44,6 +44,7 @@ var txnCommands = []*commandType{
 				CopiedShadow: c.Copied.ShadowID, CopiedTablet: c.Copied.TabletID, CopiedMore: c.Copied.More,
 				Tokens: c.Claim.Tokens, Derived: c.Claim.Derived, Repeats: c.Claim.Repeats, Holders: c.Claim.Holders,
 				Small: c.Small, Name: namingToPB(c.Name), Next: idToPB(c.Next), Draft: draftToPB(c.Draft), Partial: c.Partial, LogsFull: c.LogsFull,
+				RemovalStamp: c.Claim.Stamp, Deletions: each(c.Deletions, deletionToPB),
 			}
 			if c.Progress != nil {
 				p.Progress = progressToPB(c.Progress)
@@ -56,8 +57,9 @@ var txnCommands = []*commandType{
 				LoadedRows: p.LoadedRows, FilteredRows: p.FilteredRows, TwoPhase: p.TwoPhase,
 				PrecommitTimeoutMs: p.PrecommitTimeoutMs, Lost: p.Lost, Bases: each(p.Bases, baseFromPB),
 				Copied: Copied{p.CopiedShadow, p.CopiedTablet, p.CopiedMore},
-				Claim:  txn.Claim{Tokens: p.Tokens, Derived: p.Derived, Repeats: p.Repeats, Holders: p.Holders},
+				Claim:  txn.Claim{Tokens: p.Tokens, Derived: p.Derived, Repeats: p.Repeats, Holders: p.Holders, Stamp: p.RemovalStamp},
 				Small:  p.Small, Name: namingFromPB(p.Name), Next: idFromPB(p.Next), Draft: draftFromPB(p.Draft), Partial: p.Partial, LogsFull: p.LogsFull,
+				Deletions: each(p.Deletions, deletionFromPB),
 			}
 			if p.Progress != nil {
 				c.Progress = progressFromPB(p.Progress)
@@ -211,6 +213,8 @@ type CommitTxn struct {
 	Partial bool
 	// LogsFull says that the publish logs have twice the memory that the leader allows them. It needs FullLogsLevel.
 	LogsFull bool
+	// Deletions are the commit's predicates, from RetryLevel on.
+	Deletions []Deletion
 }
 
 // checkLogs refuses a commit that would make a publish log longer which nothing can shorten.
@@ -249,6 +253,9 @@ func (c *CommitTxn) apply(s *State) (Result, error) {
 		return s.commitBatch(before, c)
 	}
 	res, err := c.decide(s)
+	if err == nil && len(c.Deletions) > 0 && before.State == txn.Prepare {
+		s.noteDeletions(res.Txn, c)
+	}
 	if err != nil || c.Next == [16]byte{} {
 		return res, err
 	}
@@ -351,7 +358,6 @@ func (s *State) commit(c *txn.Commit) (Result, error) {
 			s.noteFound(t)
 		}
 		if err == nil {
-			s.forgetDerivedAfter(table, t, c)
 			s.forgetSeries(table, t, c.Partitions)
 			s.noteChunk(t)
 		}

@@ -35,38 +35,66 @@ func (s *State) TakenTokens(t *txn.Txn, c *txn.Claim) []txn.Holder {
 	return s.book.Taken(t, c, placement{s})
 }
 
-// forgetDerivedAfter follows a commit into a table that may have removed rows, or whose own rows may be gone: a DROP PARTITION
-// takes those of the groups that began before it.
-func (s *State) forgetDerivedAfter(table *Table, t *txn.Txn, c *txn.Commit) {
-	removes := hasPredicate(c.Partitions) || t.IsLease() && len(c.Partitions) > 0
-	if removes || len(c.Claim.Derived) > 0 && (t.DroppedRows > 0 || !table.onlyExpiredSince(t.TableEpoch)) {
-		for _, use := range t.Tables() {
-			s.book.ForgetDerived(use.TableID)
+// Removals tells which rows of taken derived tokens a table may have lost.
+func (s *State) Removals(tableID int64) []*txn.Removal { return s.book.Removals(tableID) }
+
+// Deletion is the encoded predicate of a DELETE. An empty one matches all rows.
+type Deletion struct {
+	TableID   int64
+	Predicate []byte
+}
+
+// noteDeletions follows the commit of t. Its predicates reach only the partitions that it names.
+func (s *State) noteDeletions(t *txn.Txn, c *CommitTxn) {
+	for _, use := range t.Tables() {
+		r := &txn.Removal{}
+		for _, d := range c.Deletions {
+			if d.TableID == use.TableID {
+				r.Predicates = append(r.Predicates, d.Predicate)
+			}
 		}
+		if r.Predicates == nil {
+			continue
+		}
+		var named []*Partition
+		for _, pc := range c.Partitions {
+			if place := s.places[pc.PartitionID]; place != nil && place.tableID == use.TableID {
+				named = append(named, place.of)
+			}
+		}
+		s.noteRemoval(s.GroupTable(use.TableID), r, named, false)
 	}
 }
 
-// forgetDerivedBefore precedes a change of a table, which may drop or replace partitions. Rows that retention has
-// dropped are wanted back only after a change of its rules.
-func (s *State) forgetDerivedBefore(next *Table) {
+// noteLostPartitions precedes a change of a table, which may drop or replace partitions. A rewrite keeps their rows.
+func (s *State) noteLostPartitions(next *Table) {
 	old := s.GroupTable(next.ID)
-	if old == nil || !s.book.HasDerived(next.ID) {
+	if old == nil || next.Rewritten > old.Rewritten || slices.EqualFunc(old.Partitions, next.Partitions, func(a, b *Partition) bool { return a.ID == b.ID }) {
 		return
 	}
-	expired := next.Epoch > old.Epoch && next.onlyExpiredSince(old.Epoch)
-	if except(old.Partitions, next.Partitions) != nil && !expired || old.Props.Dynamic != next.Props.Dynamic {
-		s.book.ForgetDerived(next.ID)
-	}
+	expired := slices.ContainsFunc(next.Dropped, func(d *DroppedPartition) bool { return d.Expired && d.Until > old.Epoch })
+	s.noteRemoval(old, &txn.Removal{Epoch: next.Epoch}, except(old.Partitions, next.Partitions), expired)
 }
 
-// onlyExpiredSince reports whether retention has begun all of the table's epochs after one.
-func (t *Table) onlyExpiredSince(epoch uint64) bool {
-	for ; epoch < t.Epoch; epoch++ {
-		if !slices.ContainsFunc(t.Dropped, func(d *DroppedPartition) bool { return d.Expired && d.Until == epoch+1 }) {
-			return false
+// noteRemoval gives a removal the spans of its partitions, unless a repeat may put its rows into other partitions than its
+// first try did. Expired ones are too old for either.
+func (s *State) noteRemoval(t *Table, r *txn.Removal, parts []*Partition, expired bool) {
+	if len(parts) == 0 || t.Keys == UniqueKeys || s.featureLevel < RetryLevel {
+		return
+	}
+	if !t.Partitioned() || !expired && slices.ContainsFunc(t.Partitioning.Columns, func(i int) bool { return t.Columns[i].Varies() }) {
+		parts = nil
+	}
+	for _, p := range parts {
+		for span := range p.Spans {
+			if last := len(r.Spans) - 1; last >= 0 && string(r.Spans[last].To) == span.From {
+				r.Spans[last].To = []byte(span.To)
+			} else {
+				r.Spans = append(r.Spans, txn.Span{From: []byte(span.From), To: []byte(span.To)})
+			}
 		}
 	}
-	return true
+	s.book.NoteRemoval(t.ID, r)
 }
 
 // TokenHeldBy are the commits that have a token's key in a table, oldest first.

@@ -35,6 +35,8 @@ func (p *tablePart) store(ctx context.Context) {
 				p.table.Bytes += int64(len(p.records.Bytes(v.Text)))
 			}
 		}
+		piece.piece = piece.rows
+		piece.pieceAt = len(p.rows) - len(rest)
 		rest = rest[len(piece.rows):]
 		piece.storeRows(ctx)
 		p.held = piece.held
@@ -94,6 +96,7 @@ func (p *tablePart) isUrgent() bool {
 func (p *tablePart) open(mode meta.CommitMode) (*partSource, error) {
 	d := sources.Get().(*partSource)
 	d.tablePart, d.options = p, ingest.Options{Mode: mode.String(), Ratio: 1, RatioSet: true, Urgent: p.isUrgent(), Forward: true, SkipEmpty: true}
+	d.options.BadRowsToken = p.badRowsToken
 	d.options.Replaces = true // a part checks its keys itself, row by row
 	p.s.pipeline.Open(&d.load, ingest.Request{
 		DB: p.head.Db, Table: p.table.Name, User: ingest.User{Name: p.head.User}, ClientAddr: p.head.Client,

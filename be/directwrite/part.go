@@ -26,6 +26,9 @@ type tablePart struct {
 	table   *record.Table
 	// rows lists the entries of table.Rows that are neither stored nor kept as bad rows.
 	rows []int32
+	// piece is nil unless the part is one of several loads. It then has that load's rows, which follow pieceAt others.
+	piece   []int32
+	pieceAt int
 	// plan is nil if there is no such table, or the user may not write to it.
 	plan *write.Plan
 	// stored is the table as it was last seen. Binding and key relate the rows to that table.

@@ -45,6 +45,7 @@ func (s *Service) addDistantPartitions(ctx context.Context, p *tablePart) (err e
 		for _, i := range p.rows {
 			if row := &p.records.Rows[i]; row.Reason == "" {
 				row.Reason = g.refuses(row.Micros)
+				row.Expired = row.Reason != "" && g.expired
 			}
 		}
 		if len(g.added) == 0 {
@@ -165,6 +166,8 @@ type partitionGuard struct {
 	probe   *block.Block
 	quarter int64
 	verdict string
+	// expired says that the verdict is for the row's age.
+	expired bool
 }
 
 // refuses returns the reason to filter a row of some time, or "".
@@ -186,6 +189,7 @@ func (g *partitionGuard) refuses(micros int64) (reason string) {
 
 func (g *partitionGuard) judge(micros int64) (reason string) {
 	t := g.table
+	g.expired = false
 	g.probe.Reset()
 	if err := appendTime(g.probe, t, micros, g.zone); err != nil {
 		return err.Error()
@@ -196,6 +200,7 @@ func (g *partitionGuard) judge(micros int64) (reason string) {
 	at, l := time.UnixMicro(micros).In(g.zone), g.limits()
 	switch ahead := micros - g.now; {
 	case g.expiry.Expires(g.probe, 0):
+		g.expired = true
 		return fmt.Sprintf("no partition is made for %s, since %s", at.Format(time.DateOnly), g.expiry.TooOld())
 	case ahead > l.PartitionDaysAhead*oneDay:
 		return fmt.Sprintf("no partition is made for %s, which is more than %d days ahead: check the sender's clock and precision, or raise max_auto_partition_days_ahead in be.conf",

@@ -115,6 +115,7 @@ func (d *partSource) RowError(reason string, line []byte) {
 // Decode implements load.Decoder.
 func (d *partSource) Decode(rows *load.Rows, maxBytes int) error {
 	full := load.NewFull(rows.Mapping(), maxBytes)
+	tooOld := rows.TooOld()
 	for d.done < len(d.rows) {
 		row := &d.records.Rows[d.rows[d.done]]
 		d.done++
@@ -141,6 +142,8 @@ func (d *partSource) Decode(rows *load.Rows, maxBytes int) error {
 		}
 		if wasGood && row.Reason != "" {
 			d.markBlocked(row, rows.Unplaced() > unplaced)
+			row.Expired = rows.TooOld() > tooOld
+			tooOld = rows.TooOld()
 		}
 		if isFull := full.Add(rows, 1, d.size); isFull && d.done < len(d.rows) {
 			return nil

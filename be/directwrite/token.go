@@ -1,6 +1,7 @@
 package directwrite
 
 import (
+	"slices"
 	"strconv"
 
 	"dorisgo/be/write"
@@ -14,25 +15,53 @@ func (p *tablePart) token() write.Token {
 	switch {
 	case p.isSeries():
 	case p.head.Token != 0:
-		return write.Token{Key: p.head.Token, Sum: func() uint32 { return p.derive().Sum }}
-	case p.stored.Keys == meta.UniqueKeys, p.stored.Replaces(), p.mergesPoints(): // on, off, on must end as on
-	case p.s.writer.Sink.FeatureLevel() >= meta.RetryLevel && p.records.ShowsRepeats(p.table, p.stored):
+		key := p.head.Token
+		if p.pieceAt > 0 {
+			key = txn.TokenKey(strconv.FormatUint(key, 16), int64(p.pieceAt))
+		}
+		return write.Token{Key: key, Sum: func() uint32 {
+			_, low, _ := p.digest()
+			return uint32(low)
+		}}
+	case p.mergesPoints(): // on, off, on must end as on
+	case p.showsRepeats():
 		return write.Token{Derive: p.derive}
 	}
 	return write.Token{}
+}
+
+// showsRepeats reports whether the part may get a derived token. Where rows replace each other, an equal request may be meant to undo another.
+func (p *tablePart) showsRepeats() bool {
+	replaces := p.stored.Keys == meta.UniqueKeys || p.stored.Replaces()
+	return !replaces && p.s.writer.Sink.FeatureLevel() >= meta.RetryLevel && p.records.ShowsRepeats(p.table, p.stored)
+}
+
+// badRowsToken tells the repeats of the part's bad rows by its good ones, or returns zero.
+func (p *tablePart) badRowsToken() txn.Token {
+	if hasGood := slices.ContainsFunc(p.table.Rows, func(i int32) bool { return p.records.Rows[i].Reason == "" }); hasGood && p.showsRepeats() {
+		return p.derive()
+	}
+	return txn.Token{}
 }
 
 // seedIDs lets the documents without an _id get the same ids in each try, if a retry can be told. They then replace
 // themselves in a table whose key is the id.
 func (p *tablePart) seedIDs() {
 	if p.key.HasID && p.documents != nil && (p.head.Token != 0 || p.records.ShowsRepeats(p.table, p.stored)) {
-		sum := p.records.Digest(p.table, p.head.User, p.head.Option, strconv.FormatUint(p.head.Token, 16)).Bytes()
-		p.documents.IDSeed = sum[:]
+		sum, _ := p.records.Digest(p.table, p.table.Rows, p.head.User, p.head.Option, strconv.FormatUint(p.head.Token, 16))
+		seed := sum.Bytes()
+		p.documents.IDSeed = seed[:]
 	}
 }
 
-// derive must wait until the load has marked the bad rows.
-func (p *tablePart) derive() txn.Token {
-	sum := p.records.Digest(p.table, p.head.User, p.head.Protocol, p.head.Option)
-	return txn.Token{Key: max(sum.Hi, 1), Sum: uint32(sum.Lo), Derived: true}
+// digest must wait until the load has marked the bad rows.
+func (p *tablePart) digest() (high, low uint64, expired int) {
+	rows := p.piece
+	if rows == nil {
+		rows = p.table.Rows
+	}
+	sum, expired := p.records.Digest(p.table, rows, p.head.User, p.head.Protocol, p.head.Option, strconv.Itoa(p.pieceAt))
+	return sum.Hi, sum.Lo, expired
 }
+
+func (p *tablePart) derive() txn.Token { return txn.DerivedToken(p.digest()) }

@@ -1,7 +1,6 @@
 package ingest
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -100,8 +99,15 @@ func (b *badRows) keep(ctx context.Context, async bool) error {
 	if !b.out.GroupCommit {
 		from.Label = b.r.label()
 	}
-	err := b.list.Keep(from, cmp.Or(b.r.Token.WithSum(), b.r.BadRowsToken), func(rows *block.Block, t txn.Token) error {
+	of := b.r.Token.WithSum()
+	if of.Key == 0 && b.r.BadRowsToken != nil {
+		of = b.r.BadRowsToken()
+	}
+	err := b.list.Keep(from, of, func(rows *block.Block, t txn.Token) error {
 		token := write.Token{Key: t.Key, Sum: func() uint32 { return t.Sum }}
+		if t.Derived {
+			token = write.Token{Derive: func() txn.Token { return t }}
+		}
 		_, err := b.p.Store.GroupCommit(ctx, &write.GroupLoad{Table: b.list.Into(), RequestID: b.r.id, Token: token, Async: async, Forward: b.r.Forward, Block: rows})
 		return err
 	})

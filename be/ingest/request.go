@@ -131,9 +131,9 @@ type Options struct {
 	NewKeys load.NewKeys
 	// Negated lists the columns whose signs are changed.
 	Negated []int
-	// Token identifies repeats of the load. In a load without one, BadRowsToken identifies repeats of its bad rows.
+	// Token identifies repeats of the load. In a load without one, BadRowsToken, unless it is nil, identifies repeats of its bad rows.
 	Token        write.Token
-	BadRowsToken txn.Token
+	BadRowsToken func() txn.Token
 	// Urgent asks that a sync load's group be sealed early.
 	Urgent bool
 	// Forward lets a small group load join the group on its table's backend. It is for loads that may reach any backend.

@@ -90,7 +90,7 @@ func (d *batchSource) parse(limits ingest.Limits) error {
 	// The next attempt at a failed batch mostly finds the same bad rows, and must not keep them again. Some bad
 	// rows of a partial update have no offsets, so they cannot be told from the bad rows of other batches.
 	if !s.Partial {
-		s.BadRowsToken = txn.Token{Key: txn.TokenKey("routine load", d.job.ID)}
+		s.BadRowsToken = func() txn.Token { return txn.Token{Key: txn.TokenKey("routine load", d.job.ID)} }
 	}
 	return err
 }

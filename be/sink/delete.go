@@ -62,6 +62,7 @@ func (s *Sink) WriteAfterDeletes(ctx context.Context, tx Txn, t *meta.Table, pre
 }
 
 func (w *write) addDelete(ctx context.Context, parts []*meta.Partition, predicate []byte) error {
+	w.deletions = append(w.deletions, &fepb.Deletion{TableId: w.t.ID, Predicate: predicate})
 	var built []builtRowset
 	for _, part := range parts {
 		for _, tablet := range part.Tablets {

@@ -75,7 +75,11 @@ func (g Groups) Commit(ctx context.Context, t groupcommit.Txn, w groupcommit.Wri
 		w = &Written{}
 	}
 	written := w.(*Written)
-	out, err := g.Sink.Commit(ctx, t, written, 0, g.VisibleWait)
+	commit := g.Sink.Commit
+	if written.streamed {
+		commit = g.commitWhole
+	}
+	out, err := commit(ctx, t, written, 0, g.VisibleWait)
 	out.Backlog = written.backlog
 	if err != nil || out.State == txn.Visible || out.State == txn.Committed {
 		return out, err

@@ -29,6 +29,8 @@ type Written struct {
 	Copied *fepb.Copied
 	// Bases are set by a DELETE: the partitions that it has considered.
 	Bases []*fepb.Base
+	// Deletions are the predicates of DELETEs.
+	Deletions []*fepb.Deletion
 	// Progress is set by a batch of a Routine Load.
 	Progress []byte
 	// partial says that the rows are a partial update.

@@ -152,10 +152,11 @@ func (s *Sink) Commit(ctx context.Context, tx Txn, w *Written, filtered int64, w
 	r := &fepb.CommitRequest{
 		TxnId: tx.ID, Owner: s.owner(tx.OwnerEpoch), Partitions: w.Partitions,
 		LoadedRows: w.Rows, FilteredRows: filtered, WaitVisibleMs: wait.Milliseconds(), Lost: tx.Lost, Bytes: w.Bytes, Copied: w.Copied, Bases: w.Bases,
-		Partial: w.partial,
+		Partial: w.partial, Deletions: w.Deletions,
 	}
 	if c := tx.Claim; c != nil {
 		r.Tokens, r.Derived, r.Repeats, r.Holders = c.Tokens, c.Derived, c.Repeats, c.Holders
+		r.RemovalStamp = c.Stamp
 	}
 	r.Progress = w.Progress
 	defer s.observe("commit", time.Now())
@@ -164,11 +165,7 @@ func (s *Sink) Commit(ctx context.Context, tx Txn, w *Written, filtered int64, w
 		return Outcome{}, undecided(ctx, err, "the outcome of transaction %d is unknown", tx.ID)
 	}
 	if len(reply.Taken) > 0 {
-		taken := &groupcommit.TokensTaken{}
-		for _, h := range reply.Taken {
-			taken.Holders = append(taken.Holders, *holder(h))
-		}
-		return Outcome{}, taken
+		return Outcome{}, tokensTaken(reply)
 	}
 	return Outcome{State: txn.State(reply.State), Index: reply.Index}, nil
 }

@@ -3,10 +3,12 @@ package sink
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
+	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
@@ -35,7 +37,7 @@ func (s *Sink) CommitLoad(ctx context.Context, tx Txn, token txn.Token, w *Writt
 		tx.Claim = &txn.Claim{}
 		tx.Claim.Add(token)
 	}
-	out, err := s.Commit(ctx, tx, w, filtered, wait)
+	out, err := s.commitWhole(ctx, tx, w, filtered, wait)
 	taken, ok := errors.AsType[*groupcommit.TokensTaken](err)
 	if !ok {
 		return out, err
@@ -51,9 +53,50 @@ func (s *Sink) CommitLoad(ctx context.Context, tx Txn, token txn.Token, w *Writt
 	return out, err
 }
 
+// commitWhole is Commit for one load whose rows cannot be divided. A repeat is stored again if a removal has reached one of its partitions.
+func (s *Sink) commitWhole(ctx context.Context, tx Txn, w *Written, filtered int64, wait time.Duration) (Outcome, error) {
+	out, err := s.Commit(ctx, tx, w, filtered, wait)
+	taken, ok := errors.AsType[*groupcommit.TokensTaken](err)
+	if !ok {
+		return out, err
+	}
+	h := &taken.Holders[0]
+	if !slices.ContainsFunc(taken.Removals, func(r *txn.Removal) bool { return r.Follows(h.Stamp, h.TableEpoch) && s.reaches(r, w) }) {
+		taken.Removals = nil
+		return out, taken
+	}
+	tx.Claim = new(*tx.Claim)
+	tx.Claim.Restore(h, taken.Removals)
+	return s.commitWhole(ctx, tx, w, filtered, wait)
+}
+
+// reaches reports whether a removal may concern one of the partitions that were written.
+func (s *Sink) reaches(r *txn.Removal, w *Written) bool {
+	t, known := s.Catalog.TableByID(w.TableID)
+	return !known || len(r.Spans) == 0 || slices.ContainsFunc(w.Partitions, func(written *fepb.PartitionWrite) bool {
+		p := t.PartitionByID(written.PartitionId)
+		return p == nil || slices.ContainsFunc(r.Spans, func(s txn.Span) bool { return p.Meets(meta.Span{From: string(s.From), To: string(s.To)}) })
+	})
+}
+
+func tokensTaken(reply *fepb.CommitReply) error {
+	taken := &groupcommit.TokensTaken{}
+	for _, h := range reply.Taken {
+		taken.Holders = append(taken.Holders, *holder(h))
+	}
+	for _, encoded := range reply.Removals {
+		r, err := meta.DecodeRemoval(encoded)
+		if err != nil {
+			return err
+		}
+		taken.Removals = append(taken.Removals, r)
+	}
+	return taken
+}
+
 func holder(h *fepb.TokenHolder) *txn.Holder {
 	if h == nil {
 		return nil
 	}
-	return &txn.Holder{Key: h.Key, TxnID: h.TxnId, Label: h.Label, Match: txn.Match(h.Match)}
+	return &txn.Holder{Key: h.Key, TxnID: h.TxnId, Label: h.Label, Match: txn.Match(h.Match), Stamp: h.Stamp, TableEpoch: h.TableEpoch}
 }

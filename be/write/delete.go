@@ -60,6 +60,7 @@ func (w *Writer) writeDelete(ctx context.Context, tx sink.Txn, item *bepb.LoadIt
 		return err
 	}
 	written.Partitions = append(written.Partitions, more.Partitions...)
+	written.Deletions = more.Deletions
 	for _, p := range t.Partitions {
 		if !considered[p.ID] {
 			written.Bases = append(written.Bases, &fepb.Base{PartitionId: p.ID})

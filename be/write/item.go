@@ -169,6 +169,6 @@ func (w *Writer) writeUnderLease(ctx context.Context, t *meta.Table, item *bepb.
 }
 
 func writtenReply(w *sink.Written) (*bepb.LoadReply, error) {
-	b, err := proto.Marshal(&fepb.CommitRequest{Partitions: w.Partitions, LoadedRows: w.Rows})
+	b, err := proto.Marshal(&fepb.CommitRequest{Partitions: w.Partitions, LoadedRows: w.Rows, Deletions: w.Deletions})
 	return &bepb.LoadReply{Written: b}, err
 }

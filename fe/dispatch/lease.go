@@ -334,6 +334,7 @@ func (l *Lease) note(replies ...*bepb.LoadReply) error {
 			return fmt.Errorf("cannot read what a backend wrote: %w", err)
 		}
 		l.commit.Partitions = append(l.commit.Partitions, part.Partitions...)
+		l.commit.Deletions = append(l.commit.Deletions, part.Deletions...)
 		l.commit.LoadedRows += part.LoadedRows
 	}
 	return nil

@@ -31,19 +31,44 @@ func (s *Server) CheckToken(_ context.Context, r *fepb.CheckTokenRequest) (_ *fe
 // taken answers a commit that the log has refused for its tokens.
 func (s *Server) taken(r *fepb.CommitRequest, c *txn.Claim) (*fepb.CommitReply, error) {
 	reply := &fepb.CommitReply{State: int32(txn.Prepare)}
+	var removals []*txn.Removal
 	s.node.View(func(st *meta.State) {
 		if t := st.Txn(r.TxnId); t != nil && t.State == txn.Prepare {
 			for _, h := range st.TakenTokens(t, c) {
 				reply.Taken = append(reply.Taken, holderPB(&h))
+			}
+			if len(c.Derived) > 0 {
+				removals = st.Removals(t.TableID)
 			}
 		}
 	})
 	if reply.Taken == nil {
 		return nil, s.fail(doriserr.New(doriserr.Unknown, "transaction [%d] changed while its tokens were looked up, ask again", r.TxnId))
 	}
+	for _, removal := range removals {
+		encoded, err := meta.EncodeRemoval(removal)
+		if err != nil {
+			return nil, s.fail(err)
+		}
+		reply.Removals = append(reply.Removals, encoded)
+	}
 	return reply, nil
 }
 
+// deletions keeps predicates out of the log if the FSM would not keep them.
+func deletions(in []*fepb.Deletion) (out []meta.Deletion) {
+	size := 0
+	for _, d := range in {
+		next := meta.Deletion{TableID: d.TableId}
+		size += len(d.Predicate)
+		if size <= txn.MaxRemovalBytes {
+			next.Predicate = d.Predicate
+		}
+		out = append(out, next)
+	}
+	return out
+}
+
 func holderPB(h *txn.Holder) *fepb.TokenHolder {
-	return &fepb.TokenHolder{Key: h.Key, TxnId: h.TxnID, Label: h.Label, Match: uint32(h.Match)}
+	return &fepb.TokenHolder{Key: h.Key, TxnId: h.TxnID, Label: h.Label, Match: uint32(h.Match), Stamp: h.Stamp, TableEpoch: h.TableEpoch}
 }

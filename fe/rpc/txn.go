@@ -105,7 +105,7 @@ func (s *Server) Commit(ctx context.Context, r *fepb.CommitRequest) (*fepb.Commi
 func (s *Server) commitCommand(r *fepb.CommitRequest) *meta.CommitTxn {
 	c := &meta.CommitTxn{
 		TxnID: r.TxnId, Owner: owner(r.Owner), Partitions: partitions(r.Partitions), LoadedRows: r.LoadedRows, FilteredRows: r.FilteredRows,
-		TwoPhase: r.TwoPhase, Lost: r.Lost, Claim: txn.Claim{Tokens: r.Tokens, Derived: r.Derived, Repeats: r.Repeats, Holders: r.Holders},
+		TwoPhase: r.TwoPhase, Lost: r.Lost, Claim: txn.Claim{Tokens: r.Tokens, Derived: r.Derived, Repeats: r.Repeats, Holders: r.Holders, Stamp: r.RemovalStamp},
 		Copied: meta.Copied{ShadowID: r.Copied.GetShadowId(), TabletID: r.Copied.GetTabletId(), More: r.Copied.GetMore()},
 	}
 	for _, b := range r.Bases {
@@ -128,6 +128,9 @@ func (s *Server) commitCommand(r *fepb.CommitRequest) *meta.CommitTxn {
 			c.Small, c.Next = small(r), requestID(r.Next)
 		}
 		c.Partial = r.Partial && st.FeatureLevel() >= meta.PartialLevel
+		if st.FeatureLevel() >= meta.RetryLevel {
+			c.Deletions = deletions(r.Deletions)
+		}
 	})
 	return c
 }

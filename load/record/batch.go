@@ -54,6 +54,8 @@ type Row struct {
 	Outcome Outcome
 	// Untimed says that the row came without a time, so Micros is that of its arrival.
 	Untimed bool
+	// Expired says of a bad row that it is only too old for its table.
+	Expired bool
 	// Note is for the decoder's own use, with Table.Notes.
 	Note int32
 	// Reason is set if the row is bad. The table's load adds to those that the decoder has set.

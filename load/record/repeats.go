@@ -16,7 +16,7 @@ func (b *Batch) ShowsRepeats(t *Table, stored *meta.Table) bool {
 	precise, fraction := false, int64(0)
 	for _, i := range t.Rows {
 		row := &b.Rows[i]
-		if row.Reason != "" {
+		if !row.counts() {
 			continue
 		}
 		if row.Untimed {
@@ -31,6 +31,9 @@ func (b *Batch) ShowsRepeats(t *Table, stored *meta.Table) bool {
 	return identified || precise
 }
 
+// counts reports whether a row is among those that tell a retry. One that has expired may have been good in the first try.
+func (r *Row) counts() bool { return r.Reason == "" || r.Expired }
+
 // HasID reports whether a row is a document whose action has an _id.
 func (b *Batch) HasID(row *Row) bool {
 	values := b.Values(row)
@@ -41,9 +44,9 @@ func (b *Batch) HasID(row *Row) bool {
 	return row.Table.Columns[last.Column].Name == IDColumn && len(b.Bytes(last.Text)) > 0
 }
 
-// Digest is a hash of a table's good rows as they were sent, and of what else decides their meaning. Bad rows do
-// not count, so a request gets another hash once more of its rows can be stored.
-func (b *Batch) Digest(t *Table, context ...string) xxh3.Uint128 {
+// Digest is a hash of some of a table's rows as they were sent, and of what else decides their meaning. Bad rows do not
+// count, so a request gets another hash once more of its rows can be stored. Expired ones do, and their number is returned.
+func (b *Batch) Digest(t *Table, rows []int32, context ...string) (_ xxh3.Uint128, expired int) {
 	var h xxh3.Hasher
 	var number [4]byte
 	write := func(n int, text []byte) {
@@ -57,13 +60,17 @@ func (b *Batch) Digest(t *Table, context ...string) xxh3.Uint128 {
 	if t.Layout.Fixed { // a row has no text of its own
 		write(len(b.Body()), b.Body())
 	}
-	for n, i := range t.Rows {
-		switch row := &b.Rows[i]; {
-		case t.Layout.Fixed && row.Reason != "":
+	for n, i := range rows {
+		row := &b.Rows[i]
+		if row.Reason != "" && row.Expired {
+			expired++
+		}
+		switch {
+		case t.Layout.Fixed && !row.counts():
 			write(n, nil)
-		case !t.Layout.Fixed && row.Reason == "":
+		case !t.Layout.Fixed && row.counts():
 			write(len(b.Bytes(row.Source)), b.Bytes(row.Source))
 		}
 	}
-	return h.Sum128()
+	return h.Sum128(), expired
 }

@@ -24,6 +24,16 @@ type Token struct {
 	Derived bool
 }
 
+// expiredBits is how many of the lowest bits of a derived token's Sum count its expired rows.
+const expiredBits = 16
+
+// DerivedToken makes a token from the two halves of a hash of some rows, of which a number are too old for their table.
+// A try with more expired rows is a repeat, and one with fewer is not.
+func DerivedToken(high, low uint64, expired int) Token {
+	const mask = 1<<expiredBits - 1
+	return Token{Key: max(high+uint64(expired>>expiredBits), 1), Sum: uint32(low)&^mask | uint32(expired&mask), Derived: true}
+}
+
 // TokenKey is the Key of a text and a number. It is never 0.
 func TokenKey(text string, number int64) uint64 {
 	var buf [MaxTokenText + 8]byte
@@ -94,6 +104,8 @@ type Claim struct {
 	// Repeats counts the loads that it left out because Holders have their rows.
 	Repeats int64
 	Holders []int64
+	// Stamp, unless it is 0, says that the commit brings back the rows that Holders have lost by the removals up to that one.
+	Stamp int64
 }
 
 // Add notes the token of a load.
@@ -111,6 +123,12 @@ func (c *Claim) LeaveOut(h *Holder) {
 		c.Repeats++
 		c.Holders = append(c.Holders, h.TxnID)
 	}
+}
+
+// Restore notes a load that keeps its token, since the commit has those of its rows that the holder has lost by some removals.
+func (c *Claim) Restore(h *Holder, removals []*Removal) {
+	c.Holders = append(c.Holders, h.TxnID)
+	c.Stamp = removals[len(removals)-1].Stamp
 }
 
 // Match is how a load compares with the one that was committed under its token's key.
@@ -133,6 +151,9 @@ type Holder struct {
 	TxnID int64
 	Label string
 	Match Match
+	// Stamp and TableEpoch are those of the Held, if the token is derived.
+	Stamp      int64
+	TableEpoch uint64
 }
 
 // Err is the answer to a load that cannot count as a repeat, nil if it can.

@@ -21,6 +21,8 @@ const (
 	derivedTokens
 	// usedLabels are those of a database's forgotten transactions: see holdLabels.
 	usedLabels
+	// removedRows has no tokens, but a Removal.
+	removedRows
 	heldKinds
 )
 
@@ -34,6 +36,9 @@ type Held struct {
 	// BeginFSM and CommitFSM are times of the FSM's clock.
 	BeginFSM, CommitFSM int64
 	Tokens              Tokens
+	// Stamp is that of the last removal before derived tokens.
+	Stamp   int64
+	Removal *Removal
 }
 
 // owner is the id of the table or database whose window has h.
@@ -120,12 +125,13 @@ func (all *windows) trim(limit int) {
 	}
 }
 
-// ForgetDerived ends the memory of a table's derived tokens, since the table may have lost their rows. Whoever
-// sends them again then wants them back.
-func (b *Book) ForgetDerived(tableID int64) { b.held[derivedTokens].forget(tableID) }
-
-// HasDerived reports whether ForgetDerived has anything to forget.
-func (b *Book) HasDerived(tableID int64) bool { return b.held[derivedTokens].of[tableID] != nil }
+// all is w.commits, and takes nil.
+func (w *window) all() []numbered {
+	if w == nil {
+		return nil
+	}
+	return w.commits
+}
 
 // drop forgets a commit's tokens. The caller takes it out of w.commits.
 func (w *window) drop(c numbered) {
@@ -189,10 +195,8 @@ func (b *Book) HeldBy(tableID int64, key uint64) (out []*Held) {
 func (b *Book) Taken(t *Txn, c *Claim, place CommitPlacement) (taken []Holder) {
 	w := b.held[derivedTokens].of[t.TableID]
 	for token := range c.Derived.All() {
-		for _, use := range w.uses(token.Key) {
-			if held := w.byNumber[use.commit]; use.sum == token.Sum {
-				taken = append(taken, Holder{Key: token.Key, TxnID: held.TxnID, Label: held.Label})
-			}
+		if held := w.newest(token); held != nil && (c.Stamp == 0 || !slices.Contains(c.Holders, held.TxnID)) {
+			taken = append(taken, Holder{Key: token.Key, TxnID: held.TxnID, Label: held.Label, Stamp: held.Stamp, TableEpoch: held.TableEpoch})
 		}
 	}
 	for token := range c.Tokens.All() {
@@ -203,19 +207,29 @@ func (b *Book) Taken(t *Txn, c *Claim, place CommitPlacement) (taken []Holder) {
 	return taken
 }
 
+// newest is the last commit that had all rows of a derived token, or nil.
+func (w *window) newest(t Token) *Held {
+	for _, use := range slices.Backward(w.uses(t.Key)) {
+		if use.sum>>expiredBits == t.Sum>>expiredBits && use.sum <= t.Sum {
+			return w.byNumber[use.commit]
+		}
+	}
+	return nil
+}
+
 // claim gives its tokens to t, which is being committed and not in the Book yet.
 func (b *Book) claim(t *Txn, c *Claim) {
-	hold := func(kind HeldKind, tokens Tokens) int64 {
+	hold := func(kind HeldKind, tokens Tokens, stamp int64) int64 {
 		if tokens.Len() == 0 {
 			return 0
 		}
 		return b.hold(&Held{
 			Kind: kind, TableID: t.TableID, TxnID: t.ID, Label: t.Label, TableEpoch: t.TableEpoch,
-			BeginFSM: t.BeginFSM(), CommitFSM: b.clock, Tokens: slices.Clone(tokens),
+			BeginFSM: t.BeginFSM(), CommitFSM: b.clock, Tokens: slices.Clone(tokens), Stamp: stamp,
 		})
 	}
-	t.Reused = hold(givenTokens, c.Tokens)
-	hold(derivedTokens, c.Derived)
+	t.Reused = hold(givenTokens, c.Tokens, 0)
+	hold(derivedTokens, c.Derived, cmp.Or(c.Stamp, b.lastStamp(t.TableID)))
 	b.held[derivedTokens].trim(MaxDerivedTokens)
 	t.Repeats = c.Repeats
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(c.Holders))) {
@@ -281,7 +295,7 @@ func (b *Book) expireTokens(kind HeldKind, lim *Limits) {
 		open := b.MayHoldTokens(owner) // none for a database
 		kept := n                      // those that stay move up to the unexpired ones
 		for _, c := range slices.Backward(w.commits[:n]) {
-			if slices.ContainsFunc(open, func(t *Txn) bool { return t.near(c.Held, reach) }) {
+			if slices.ContainsFunc(open, func(t *Txn) bool { return t.near(c.Held, reach) }) || kind == removedRows && b.needs(owner, c.Removal, open) {
 				kept--
 				w.commits[kept] = c
 				continue

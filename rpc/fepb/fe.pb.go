@@ -4005,7 +4005,10 @@ type CommitRequest struct {
 	// The rows are a partial update.
 	Partial bool `protobuf:"varint,19,opt,name=partial,proto3" json:"partial,omitempty"`
 	// txn.Claim.Derived, from feature level 8 on.
-	Derived       []byte `protobuf:"bytes,20,opt,name=derived,proto3" json:"derived,omitempty"`
+	Derived []byte `protobuf:"bytes,20,opt,name=derived,proto3" json:"derived,omitempty"`
+	// txn.Claim.Stamp, and the predicates of DELETEs, from feature level 8 on.
+	RemovalStamp  int64       `protobuf:"varint,21,opt,name=removal_stamp,json=removalStamp,proto3" json:"removal_stamp,omitempty"`
+	Deletions     []*Deletion `protobuf:"bytes,22,rep,name=deletions,proto3" json:"deletions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4187,6 +4190,73 @@ func (x *CommitRequest) GetDerived() []byte {
 	return nil
 }
 
+func (x *CommitRequest) GetRemovalStamp() int64 {
+	if x != nil {
+		return x.RemovalStamp
+	}
+	return 0
+}
+
+func (x *CommitRequest) GetDeletions() []*Deletion {
+	if x != nil {
+		return x.Deletions
+	}
+	return nil
+}
+
+// meta.Deletion.
+type Deletion struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	Predicate     []byte                 `protobuf:"bytes,2,opt,name=predicate,proto3" json:"predicate,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Deletion) Reset() {
+	*x = Deletion{}
+	mi := &file_fepb_fe_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Deletion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Deletion) ProtoMessage() {}
+
+func (x *Deletion) ProtoReflect() protoreflect.Message {
+	mi := &file_fepb_fe_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Deletion.ProtoReflect.Descriptor instead.
+func (*Deletion) Descriptor() ([]byte, []int) {
+	return file_fepb_fe_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *Deletion) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *Deletion) GetPredicate() []byte {
+	if x != nil {
+		return x.Predicate
+	}
+	return nil
+}
+
 // txn.Draft: rows that were written before they had a transaction.
 type Draft struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4206,7 +4276,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_fepb_fe_proto_msgTypes[41]
+	mi := &file_fepb_fe_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4218,7 +4288,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[41]
+	mi := &file_fepb_fe_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4231,7 +4301,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{41}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Draft) GetId() int64 {
@@ -4317,14 +4387,16 @@ type CommitReply struct {
 	// The commit, or a later entry.
 	LogMark *LogMark `protobuf:"bytes,5,opt,name=log_mark,json=logMark,proto3" json:"log_mark,omitempty"`
 	// The id that a draft has got, or its first member.
-	TxnId         int64 `protobuf:"varint,6,opt,name=txn_id,json=txnId,proto3" json:"txn_id,omitempty"`
+	TxnId int64 `protobuf:"varint,6,opt,name=txn_id,json=txnId,proto3" json:"txn_id,omitempty"`
+	// With taken: the table's recent removals, each an encoded metapb.Removal.
+	Removals      [][]byte `protobuf:"bytes,7,rep,name=removals,proto3" json:"removals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CommitReply) Reset() {
 	*x = CommitReply{}
-	mi := &file_fepb_fe_proto_msgTypes[42]
+	mi := &file_fepb_fe_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4336,7 +4408,7 @@ func (x *CommitReply) String() string {
 func (*CommitReply) ProtoMessage() {}
 
 func (x *CommitReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[42]
+	mi := &file_fepb_fe_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4349,7 +4421,7 @@ func (x *CommitReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitReply.ProtoReflect.Descriptor instead.
 func (*CommitReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{42}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *CommitReply) GetState() int32 {
@@ -4394,6 +4466,13 @@ func (x *CommitReply) GetTxnId() int64 {
 	return 0
 }
 
+func (x *CommitReply) GetRemovals() [][]byte {
+	if x != nil {
+		return x.Removals
+	}
+	return nil
+}
+
 // TokenHolder is a txn.Holder.
 type TokenHolder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4401,13 +4480,15 @@ type TokenHolder struct {
 	TxnId         int64                  `protobuf:"varint,2,opt,name=txn_id,json=txnId,proto3" json:"txn_id,omitempty"`
 	Label         string                 `protobuf:"bytes,3,opt,name=label,proto3" json:"label,omitempty"`
 	Match         uint32                 `protobuf:"varint,4,opt,name=match,proto3" json:"match,omitempty"`
+	Stamp         int64                  `protobuf:"varint,5,opt,name=stamp,proto3" json:"stamp,omitempty"`
+	TableEpoch    uint64                 `protobuf:"varint,6,opt,name=table_epoch,json=tableEpoch,proto3" json:"table_epoch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TokenHolder) Reset() {
 	*x = TokenHolder{}
-	mi := &file_fepb_fe_proto_msgTypes[43]
+	mi := &file_fepb_fe_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4419,7 +4500,7 @@ func (x *TokenHolder) String() string {
 func (*TokenHolder) ProtoMessage() {}
 
 func (x *TokenHolder) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[43]
+	mi := &file_fepb_fe_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4432,7 +4513,7 @@ func (x *TokenHolder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenHolder.ProtoReflect.Descriptor instead.
 func (*TokenHolder) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{43}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *TokenHolder) GetKey() uint64 {
@@ -4463,6 +4544,20 @@ func (x *TokenHolder) GetMatch() uint32 {
 	return 0
 }
 
+func (x *TokenHolder) GetStamp() int64 {
+	if x != nil {
+		return x.Stamp
+	}
+	return 0
+}
+
+func (x *TokenHolder) GetTableEpoch() uint64 {
+	if x != nil {
+		return x.TableEpoch
+	}
+	return 0
+}
+
 type CheckTokenRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
@@ -4474,7 +4569,7 @@ type CheckTokenRequest struct {
 
 func (x *CheckTokenRequest) Reset() {
 	*x = CheckTokenRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[44]
+	mi := &file_fepb_fe_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4486,7 +4581,7 @@ func (x *CheckTokenRequest) String() string {
 func (*CheckTokenRequest) ProtoMessage() {}
 
 func (x *CheckTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[44]
+	mi := &file_fepb_fe_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4499,7 +4594,7 @@ func (x *CheckTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTokenRequest.ProtoReflect.Descriptor instead.
 func (*CheckTokenRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{44}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CheckTokenRequest) GetTableId() int64 {
@@ -4534,7 +4629,7 @@ type CheckTokenReply struct {
 
 func (x *CheckTokenReply) Reset() {
 	*x = CheckTokenReply{}
-	mi := &file_fepb_fe_proto_msgTypes[45]
+	mi := &file_fepb_fe_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4546,7 +4641,7 @@ func (x *CheckTokenReply) String() string {
 func (*CheckTokenReply) ProtoMessage() {}
 
 func (x *CheckTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[45]
+	mi := &file_fepb_fe_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4559,7 +4654,7 @@ func (x *CheckTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckTokenReply.ProtoReflect.Descriptor instead.
 func (*CheckTokenReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{45}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *CheckTokenReply) GetStored() *TokenHolder {
@@ -4585,7 +4680,7 @@ type ReplaceableRequest struct {
 
 func (x *ReplaceableRequest) Reset() {
 	*x = ReplaceableRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[46]
+	mi := &file_fepb_fe_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4597,7 +4692,7 @@ func (x *ReplaceableRequest) String() string {
 func (*ReplaceableRequest) ProtoMessage() {}
 
 func (x *ReplaceableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[46]
+	mi := &file_fepb_fe_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4610,7 +4705,7 @@ func (x *ReplaceableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceableRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceableRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{46}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReplaceableRequest) GetBackendId() int64 {
@@ -4630,7 +4725,7 @@ type ReplaceableReply struct {
 
 func (x *ReplaceableReply) Reset() {
 	*x = ReplaceableReply{}
-	mi := &file_fepb_fe_proto_msgTypes[47]
+	mi := &file_fepb_fe_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4642,7 +4737,7 @@ func (x *ReplaceableReply) String() string {
 func (*ReplaceableReply) ProtoMessage() {}
 
 func (x *ReplaceableReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[47]
+	mi := &file_fepb_fe_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4655,7 +4750,7 @@ func (x *ReplaceableReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceableReply.ProtoReflect.Descriptor instead.
 func (*ReplaceableReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{47}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ReplaceableReply) GetTabletIds() []int64 {
@@ -4678,7 +4773,7 @@ type MayStopRequest struct {
 
 func (x *MayStopRequest) Reset() {
 	*x = MayStopRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[48]
+	mi := &file_fepb_fe_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4690,7 +4785,7 @@ func (x *MayStopRequest) String() string {
 func (*MayStopRequest) ProtoMessage() {}
 
 func (x *MayStopRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[48]
+	mi := &file_fepb_fe_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4703,7 +4798,7 @@ func (x *MayStopRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayStopRequest.ProtoReflect.Descriptor instead.
 func (*MayStopRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{48}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *MayStopRequest) GetBackendId() int64 {
@@ -4737,7 +4832,7 @@ type MayStopReply struct {
 
 func (x *MayStopReply) Reset() {
 	*x = MayStopReply{}
-	mi := &file_fepb_fe_proto_msgTypes[49]
+	mi := &file_fepb_fe_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4749,7 +4844,7 @@ func (x *MayStopReply) String() string {
 func (*MayStopReply) ProtoMessage() {}
 
 func (x *MayStopReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[49]
+	mi := &file_fepb_fe_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4762,7 +4857,7 @@ func (x *MayStopReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MayStopReply.ProtoReflect.Descriptor instead.
 func (*MayStopReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{49}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *MayStopReply) GetAwaited() []string {
@@ -4782,7 +4877,7 @@ type ReportLoginRequest struct {
 
 func (x *ReportLoginRequest) Reset() {
 	*x = ReportLoginRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[50]
+	mi := &file_fepb_fe_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4794,7 +4889,7 @@ func (x *ReportLoginRequest) String() string {
 func (*ReportLoginRequest) ProtoMessage() {}
 
 func (x *ReportLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[50]
+	mi := &file_fepb_fe_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4807,7 +4902,7 @@ func (x *ReportLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportLoginRequest.ProtoReflect.Descriptor instead.
 func (*ReportLoginRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{50}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ReportLoginRequest) GetUser() string {
@@ -4834,7 +4929,7 @@ type ReportLoginReply struct {
 
 func (x *ReportLoginReply) Reset() {
 	*x = ReportLoginReply{}
-	mi := &file_fepb_fe_proto_msgTypes[51]
+	mi := &file_fepb_fe_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4846,7 +4941,7 @@ func (x *ReportLoginReply) String() string {
 func (*ReportLoginReply) ProtoMessage() {}
 
 func (x *ReportLoginReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[51]
+	mi := &file_fepb_fe_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4859,7 +4954,7 @@ func (x *ReportLoginReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportLoginReply.ProtoReflect.Descriptor instead.
 func (*ReportLoginReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{51}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReportLoginReply) GetCatalogIndex() uint64 {
@@ -4881,7 +4976,7 @@ type AbortRequest struct {
 
 func (x *AbortRequest) Reset() {
 	*x = AbortRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[52]
+	mi := &file_fepb_fe_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4893,7 +4988,7 @@ func (x *AbortRequest) String() string {
 func (*AbortRequest) ProtoMessage() {}
 
 func (x *AbortRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[52]
+	mi := &file_fepb_fe_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4906,7 +5001,7 @@ func (x *AbortRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortRequest.ProtoReflect.Descriptor instead.
 func (*AbortRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{52}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *AbortRequest) GetRequestId() []byte {
@@ -4945,7 +5040,7 @@ type AbortReply struct {
 
 func (x *AbortReply) Reset() {
 	*x = AbortReply{}
-	mi := &file_fepb_fe_proto_msgTypes[53]
+	mi := &file_fepb_fe_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4957,7 +5052,7 @@ func (x *AbortReply) String() string {
 func (*AbortReply) ProtoMessage() {}
 
 func (x *AbortReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[53]
+	mi := &file_fepb_fe_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4970,7 +5065,7 @@ func (x *AbortReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortReply.ProtoReflect.Descriptor instead.
 func (*AbortReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{53}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{54}
 }
 
 type FinishTwoPhaseRequest struct {
@@ -4993,7 +5088,7 @@ type FinishTwoPhaseRequest struct {
 
 func (x *FinishTwoPhaseRequest) Reset() {
 	*x = FinishTwoPhaseRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[54]
+	mi := &file_fepb_fe_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5005,7 +5100,7 @@ func (x *FinishTwoPhaseRequest) String() string {
 func (*FinishTwoPhaseRequest) ProtoMessage() {}
 
 func (x *FinishTwoPhaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[54]
+	mi := &file_fepb_fe_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5018,7 +5113,7 @@ func (x *FinishTwoPhaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhaseRequest.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhaseRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{54}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *FinishTwoPhaseRequest) GetRequestId() []byte {
@@ -5086,7 +5181,7 @@ type FinishTwoPhaseReply struct {
 
 func (x *FinishTwoPhaseReply) Reset() {
 	*x = FinishTwoPhaseReply{}
-	mi := &file_fepb_fe_proto_msgTypes[55]
+	mi := &file_fepb_fe_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5098,7 +5193,7 @@ func (x *FinishTwoPhaseReply) String() string {
 func (*FinishTwoPhaseReply) ProtoMessage() {}
 
 func (x *FinishTwoPhaseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[55]
+	mi := &file_fepb_fe_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5111,7 +5206,7 @@ func (x *FinishTwoPhaseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhaseReply.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhaseReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{55}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *FinishTwoPhaseReply) GetState() int32 {
@@ -5144,7 +5239,7 @@ type TakeOverRequest struct {
 
 func (x *TakeOverRequest) Reset() {
 	*x = TakeOverRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[56]
+	mi := &file_fepb_fe_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5156,7 +5251,7 @@ func (x *TakeOverRequest) String() string {
 func (*TakeOverRequest) ProtoMessage() {}
 
 func (x *TakeOverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[56]
+	mi := &file_fepb_fe_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5169,7 +5264,7 @@ func (x *TakeOverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOverRequest.ProtoReflect.Descriptor instead.
 func (*TakeOverRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{56}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *TakeOverRequest) GetBackendId() int64 {
@@ -5261,7 +5356,7 @@ type TakeOverReply struct {
 
 func (x *TakeOverReply) Reset() {
 	*x = TakeOverReply{}
-	mi := &file_fepb_fe_proto_msgTypes[57]
+	mi := &file_fepb_fe_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5273,7 +5368,7 @@ func (x *TakeOverReply) String() string {
 func (*TakeOverReply) ProtoMessage() {}
 
 func (x *TakeOverReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[57]
+	mi := &file_fepb_fe_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5286,7 +5381,7 @@ func (x *TakeOverReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOverReply.ProtoReflect.Descriptor instead.
 func (*TakeOverReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{57}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *TakeOverReply) GetState() int32 {
@@ -5356,7 +5451,7 @@ type ReleaseRequest struct {
 
 func (x *ReleaseRequest) Reset() {
 	*x = ReleaseRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[58]
+	mi := &file_fepb_fe_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5368,7 +5463,7 @@ func (x *ReleaseRequest) String() string {
 func (*ReleaseRequest) ProtoMessage() {}
 
 func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[58]
+	mi := &file_fepb_fe_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5381,7 +5476,7 @@ func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{58}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ReleaseRequest) GetBackendId() int64 {
@@ -5413,7 +5508,7 @@ type ReleaseReply struct {
 
 func (x *ReleaseReply) Reset() {
 	*x = ReleaseReply{}
-	mi := &file_fepb_fe_proto_msgTypes[59]
+	mi := &file_fepb_fe_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5425,7 +5520,7 @@ func (x *ReleaseReply) String() string {
 func (*ReleaseReply) ProtoMessage() {}
 
 func (x *ReleaseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[59]
+	mi := &file_fepb_fe_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5438,7 +5533,7 @@ func (x *ReleaseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseReply.ProtoReflect.Descriptor instead.
 func (*ReleaseReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{59}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{60}
 }
 
 type OutcomesRequest struct {
@@ -5456,7 +5551,7 @@ type OutcomesRequest struct {
 
 func (x *OutcomesRequest) Reset() {
 	*x = OutcomesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[60]
+	mi := &file_fepb_fe_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5468,7 +5563,7 @@ func (x *OutcomesRequest) String() string {
 func (*OutcomesRequest) ProtoMessage() {}
 
 func (x *OutcomesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[60]
+	mi := &file_fepb_fe_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5481,7 +5576,7 @@ func (x *OutcomesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomesRequest.ProtoReflect.Descriptor instead.
 func (*OutcomesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{60}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *OutcomesRequest) GetTxnIds() []int64 {
@@ -5520,7 +5615,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fepb_fe_proto_msgTypes[61]
+	mi := &file_fepb_fe_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5532,7 +5627,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[61]
+	mi := &file_fepb_fe_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5545,7 +5640,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{61}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Outcome) GetTxnId() int64 {
@@ -5587,7 +5682,7 @@ type OutcomesReply struct {
 
 func (x *OutcomesReply) Reset() {
 	*x = OutcomesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[62]
+	mi := &file_fepb_fe_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5599,7 +5694,7 @@ func (x *OutcomesReply) String() string {
 func (*OutcomesReply) ProtoMessage() {}
 
 func (x *OutcomesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[62]
+	mi := &file_fepb_fe_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5612,7 +5707,7 @@ func (x *OutcomesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomesReply.ProtoReflect.Descriptor instead.
 func (*OutcomesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{62}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *OutcomesReply) GetOutcomes() []*Outcome {
@@ -5642,7 +5737,7 @@ type WatchCatalogRequest struct {
 
 func (x *WatchCatalogRequest) Reset() {
 	*x = WatchCatalogRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[63]
+	mi := &file_fepb_fe_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5654,7 +5749,7 @@ func (x *WatchCatalogRequest) String() string {
 func (*WatchCatalogRequest) ProtoMessage() {}
 
 func (x *WatchCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[63]
+	mi := &file_fepb_fe_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5667,7 +5762,7 @@ func (x *WatchCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchCatalogRequest.ProtoReflect.Descriptor instead.
 func (*WatchCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{63}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *WatchCatalogRequest) GetBackendId() int64 {
@@ -5704,7 +5799,7 @@ type TableChange struct {
 
 func (x *TableChange) Reset() {
 	*x = TableChange{}
-	mi := &file_fepb_fe_proto_msgTypes[64]
+	mi := &file_fepb_fe_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5716,7 +5811,7 @@ func (x *TableChange) String() string {
 func (*TableChange) ProtoMessage() {}
 
 func (x *TableChange) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[64]
+	mi := &file_fepb_fe_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5729,7 +5824,7 @@ func (x *TableChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableChange.ProtoReflect.Descriptor instead.
 func (*TableChange) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{64}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *TableChange) GetTable() []byte {
@@ -5789,7 +5884,7 @@ type CatalogEvent struct {
 
 func (x *CatalogEvent) Reset() {
 	*x = CatalogEvent{}
-	mi := &file_fepb_fe_proto_msgTypes[65]
+	mi := &file_fepb_fe_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5801,7 +5896,7 @@ func (x *CatalogEvent) String() string {
 func (*CatalogEvent) ProtoMessage() {}
 
 func (x *CatalogEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[65]
+	mi := &file_fepb_fe_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5814,7 +5909,7 @@ func (x *CatalogEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogEvent.ProtoReflect.Descriptor instead.
 func (*CatalogEvent) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{65}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *CatalogEvent) GetIndex() uint64 {
@@ -5944,7 +6039,7 @@ type CatalogIndexRequest struct {
 
 func (x *CatalogIndexRequest) Reset() {
 	*x = CatalogIndexRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[66]
+	mi := &file_fepb_fe_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5956,7 +6051,7 @@ func (x *CatalogIndexRequest) String() string {
 func (*CatalogIndexRequest) ProtoMessage() {}
 
 func (x *CatalogIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[66]
+	mi := &file_fepb_fe_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5969,7 +6064,7 @@ func (x *CatalogIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogIndexRequest.ProtoReflect.Descriptor instead.
 func (*CatalogIndexRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{66}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{67}
 }
 
 type CatalogIndexReply struct {
@@ -5981,7 +6076,7 @@ type CatalogIndexReply struct {
 
 func (x *CatalogIndexReply) Reset() {
 	*x = CatalogIndexReply{}
-	mi := &file_fepb_fe_proto_msgTypes[67]
+	mi := &file_fepb_fe_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5993,7 +6088,7 @@ func (x *CatalogIndexReply) String() string {
 func (*CatalogIndexReply) ProtoMessage() {}
 
 func (x *CatalogIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[67]
+	mi := &file_fepb_fe_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6006,7 +6101,7 @@ func (x *CatalogIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CatalogIndexReply.ProtoReflect.Descriptor instead.
 func (*CatalogIndexReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{67}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *CatalogIndexReply) GetIndex() uint64 {
@@ -6028,7 +6123,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[68]
+	mi := &file_fepb_fe_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6040,7 +6135,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[68]
+	mi := &file_fepb_fe_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6053,7 +6148,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{68}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ReadIndexRequest) GetStrong() bool {
@@ -6083,7 +6178,7 @@ type ReadIndexReply struct {
 
 func (x *ReadIndexReply) Reset() {
 	*x = ReadIndexReply{}
-	mi := &file_fepb_fe_proto_msgTypes[69]
+	mi := &file_fepb_fe_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6095,7 +6190,7 @@ func (x *ReadIndexReply) String() string {
 func (*ReadIndexReply) ProtoMessage() {}
 
 func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[69]
+	mi := &file_fepb_fe_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6108,7 +6203,7 @@ func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexReply.ProtoReflect.Descriptor instead.
 func (*ReadIndexReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{69}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ReadIndexReply) GetIndex() uint64 {
@@ -6144,7 +6239,7 @@ type ChangeRequest struct {
 
 func (x *ChangeRequest) Reset() {
 	*x = ChangeRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[70]
+	mi := &file_fepb_fe_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6156,7 +6251,7 @@ func (x *ChangeRequest) String() string {
 func (*ChangeRequest) ProtoMessage() {}
 
 func (x *ChangeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[70]
+	mi := &file_fepb_fe_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6169,7 +6264,7 @@ func (x *ChangeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeRequest.ProtoReflect.Descriptor instead.
 func (*ChangeRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{70}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ChangeRequest) GetCommand() []byte {
@@ -6196,7 +6291,7 @@ type ChangeReply struct {
 
 func (x *ChangeReply) Reset() {
 	*x = ChangeReply{}
-	mi := &file_fepb_fe_proto_msgTypes[71]
+	mi := &file_fepb_fe_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6208,7 +6303,7 @@ func (x *ChangeReply) String() string {
 func (*ChangeReply) ProtoMessage() {}
 
 func (x *ChangeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[71]
+	mi := &file_fepb_fe_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6221,7 +6316,7 @@ func (x *ChangeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeReply.ProtoReflect.Descriptor instead.
 func (*ChangeReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{71}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ChangeReply) GetResult() []byte {
@@ -6243,7 +6338,7 @@ type StateHashRequest struct {
 
 func (x *StateHashRequest) Reset() {
 	*x = StateHashRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[72]
+	mi := &file_fepb_fe_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6255,7 +6350,7 @@ func (x *StateHashRequest) String() string {
 func (*StateHashRequest) ProtoMessage() {}
 
 func (x *StateHashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[72]
+	mi := &file_fepb_fe_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6268,7 +6363,7 @@ func (x *StateHashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateHashRequest.ProtoReflect.Descriptor instead.
 func (*StateHashRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{72}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *StateHashRequest) GetIndex() uint64 {
@@ -6295,7 +6390,7 @@ type StateHashReply struct {
 
 func (x *StateHashReply) Reset() {
 	*x = StateHashReply{}
-	mi := &file_fepb_fe_proto_msgTypes[73]
+	mi := &file_fepb_fe_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6307,7 +6402,7 @@ func (x *StateHashReply) String() string {
 func (*StateHashReply) ProtoMessage() {}
 
 func (x *StateHashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[73]
+	mi := &file_fepb_fe_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6320,7 +6415,7 @@ func (x *StateHashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateHashReply.ProtoReflect.Descriptor instead.
 func (*StateHashReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{73}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *StateHashReply) GetIndex() uint64 {
@@ -6347,7 +6442,7 @@ type GonePartitionsRequest struct {
 
 func (x *GonePartitionsRequest) Reset() {
 	*x = GonePartitionsRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[74]
+	mi := &file_fepb_fe_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6359,7 +6454,7 @@ func (x *GonePartitionsRequest) String() string {
 func (*GonePartitionsRequest) ProtoMessage() {}
 
 func (x *GonePartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[74]
+	mi := &file_fepb_fe_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6372,7 +6467,7 @@ func (x *GonePartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GonePartitionsRequest.ProtoReflect.Descriptor instead.
 func (*GonePartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{74}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *GonePartitionsRequest) GetPartitionIds() []int64 {
@@ -6399,7 +6494,7 @@ type GonePartitionsReply struct {
 
 func (x *GonePartitionsReply) Reset() {
 	*x = GonePartitionsReply{}
-	mi := &file_fepb_fe_proto_msgTypes[75]
+	mi := &file_fepb_fe_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6411,7 +6506,7 @@ func (x *GonePartitionsReply) String() string {
 func (*GonePartitionsReply) ProtoMessage() {}
 
 func (x *GonePartitionsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[75]
+	mi := &file_fepb_fe_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6424,7 +6519,7 @@ func (x *GonePartitionsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GonePartitionsReply.ProtoReflect.Descriptor instead.
 func (*GonePartitionsReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{75}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *GonePartitionsReply) GetPartitionIds() []int64 {
@@ -6450,7 +6545,7 @@ type GroupTableRequest struct {
 
 func (x *GroupTableRequest) Reset() {
 	*x = GroupTableRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[76]
+	mi := &file_fepb_fe_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6462,7 +6557,7 @@ func (x *GroupTableRequest) String() string {
 func (*GroupTableRequest) ProtoMessage() {}
 
 func (x *GroupTableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[76]
+	mi := &file_fepb_fe_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6475,7 +6570,7 @@ func (x *GroupTableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTableRequest.ProtoReflect.Descriptor instead.
 func (*GroupTableRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{76}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *GroupTableRequest) GetTableId() int64 {
@@ -6495,7 +6590,7 @@ type GroupTableReply struct {
 
 func (x *GroupTableReply) Reset() {
 	*x = GroupTableReply{}
-	mi := &file_fepb_fe_proto_msgTypes[77]
+	mi := &file_fepb_fe_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6507,7 +6602,7 @@ func (x *GroupTableReply) String() string {
 func (*GroupTableReply) ProtoMessage() {}
 
 func (x *GroupTableReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[77]
+	mi := &file_fepb_fe_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6520,7 +6615,7 @@ func (x *GroupTableReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupTableReply.ProtoReflect.Descriptor instead.
 func (*GroupTableReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{77}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *GroupTableReply) GetTable() []byte {
@@ -6541,7 +6636,7 @@ type GoneReplicasRequest struct {
 
 func (x *GoneReplicasRequest) Reset() {
 	*x = GoneReplicasRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[78]
+	mi := &file_fepb_fe_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6553,7 +6648,7 @@ func (x *GoneReplicasRequest) String() string {
 func (*GoneReplicasRequest) ProtoMessage() {}
 
 func (x *GoneReplicasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[78]
+	mi := &file_fepb_fe_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6566,7 +6661,7 @@ func (x *GoneReplicasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoneReplicasRequest.ProtoReflect.Descriptor instead.
 func (*GoneReplicasRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{78}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *GoneReplicasRequest) GetBackendId() int64 {
@@ -6600,7 +6695,7 @@ type GoneReplicasReply struct {
 
 func (x *GoneReplicasReply) Reset() {
 	*x = GoneReplicasReply{}
-	mi := &file_fepb_fe_proto_msgTypes[79]
+	mi := &file_fepb_fe_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6612,7 +6707,7 @@ func (x *GoneReplicasReply) String() string {
 func (*GoneReplicasReply) ProtoMessage() {}
 
 func (x *GoneReplicasReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[79]
+	mi := &file_fepb_fe_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6625,7 +6720,7 @@ func (x *GoneReplicasReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GoneReplicasReply.ProtoReflect.Descriptor instead.
 func (*GoneReplicasReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{79}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *GoneReplicasReply) GetReplicaIds() []int64 {
@@ -6643,7 +6738,7 @@ type WatchHintsRequest struct {
 
 func (x *WatchHintsRequest) Reset() {
 	*x = WatchHintsRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[80]
+	mi := &file_fepb_fe_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6655,7 +6750,7 @@ func (x *WatchHintsRequest) String() string {
 func (*WatchHintsRequest) ProtoMessage() {}
 
 func (x *WatchHintsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[80]
+	mi := &file_fepb_fe_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6668,7 +6763,7 @@ func (x *WatchHintsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchHintsRequest.ProtoReflect.Descriptor instead.
 func (*WatchHintsRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{80}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{81}
 }
 
 // Hints help to route loads and scans, and decide nothing.
@@ -6691,7 +6786,7 @@ type Hints struct {
 
 func (x *Hints) Reset() {
 	*x = Hints{}
-	mi := &file_fepb_fe_proto_msgTypes[81]
+	mi := &file_fepb_fe_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6703,7 +6798,7 @@ func (x *Hints) String() string {
 func (*Hints) ProtoMessage() {}
 
 func (x *Hints) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[81]
+	mi := &file_fepb_fe_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6716,7 +6811,7 @@ func (x *Hints) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hints.ProtoReflect.Descriptor instead.
 func (*Hints) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{81}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Hints) GetStopping() []int64 {
@@ -6777,7 +6872,7 @@ type ShowRequest struct {
 
 func (x *ShowRequest) Reset() {
 	*x = ShowRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[82]
+	mi := &file_fepb_fe_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6789,7 +6884,7 @@ func (x *ShowRequest) String() string {
 func (*ShowRequest) ProtoMessage() {}
 
 func (x *ShowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[82]
+	mi := &file_fepb_fe_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6802,7 +6897,7 @@ func (x *ShowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowRequest.ProtoReflect.Descriptor instead.
 func (*ShowRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{82}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ShowRequest) GetUser() string {
@@ -6850,7 +6945,7 @@ type ShowReply struct {
 
 func (x *ShowReply) Reset() {
 	*x = ShowReply{}
-	mi := &file_fepb_fe_proto_msgTypes[83]
+	mi := &file_fepb_fe_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6862,7 +6957,7 @@ func (x *ShowReply) String() string {
 func (*ShowReply) ProtoMessage() {}
 
 func (x *ShowReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[83]
+	mi := &file_fepb_fe_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6875,7 +6970,7 @@ func (x *ShowReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShowReply.ProtoReflect.Descriptor instead.
 func (*ShowReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{83}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ShowReply) GetColumns() []string {
@@ -6901,7 +6996,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_fepb_fe_proto_msgTypes[84]
+	mi := &file_fepb_fe_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6913,7 +7008,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[84]
+	mi := &file_fepb_fe_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6926,7 +7021,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{84}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Row) GetCells() []string {
@@ -6944,7 +7039,7 @@ type ProcessesRequest struct {
 
 func (x *ProcessesRequest) Reset() {
 	*x = ProcessesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[85]
+	mi := &file_fepb_fe_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6956,7 +7051,7 @@ func (x *ProcessesRequest) String() string {
 func (*ProcessesRequest) ProtoMessage() {}
 
 func (x *ProcessesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[85]
+	mi := &file_fepb_fe_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6969,7 +7064,7 @@ func (x *ProcessesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessesRequest.ProtoReflect.Descriptor instead.
 func (*ProcessesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{85}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{86}
 }
 
 type ProcessesReply struct {
@@ -6981,7 +7076,7 @@ type ProcessesReply struct {
 
 func (x *ProcessesReply) Reset() {
 	*x = ProcessesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[86]
+	mi := &file_fepb_fe_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6993,7 +7088,7 @@ func (x *ProcessesReply) String() string {
 func (*ProcessesReply) ProtoMessage() {}
 
 func (x *ProcessesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[86]
+	mi := &file_fepb_fe_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7006,7 +7101,7 @@ func (x *ProcessesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessesReply.ProtoReflect.Descriptor instead.
 func (*ProcessesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{86}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ProcessesReply) GetProcesses() []*Process {
@@ -7032,7 +7127,7 @@ type Process struct {
 
 func (x *Process) Reset() {
 	*x = Process{}
-	mi := &file_fepb_fe_proto_msgTypes[87]
+	mi := &file_fepb_fe_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7044,7 +7139,7 @@ func (x *Process) String() string {
 func (*Process) ProtoMessage() {}
 
 func (x *Process) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[87]
+	mi := &file_fepb_fe_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7057,7 +7152,7 @@ func (x *Process) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Process.ProtoReflect.Descriptor instead.
 func (*Process) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{87}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Process) GetId() uint32 {
@@ -7120,7 +7215,7 @@ type SlowQueriesRequest struct {
 
 func (x *SlowQueriesRequest) Reset() {
 	*x = SlowQueriesRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[88]
+	mi := &file_fepb_fe_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7132,7 +7227,7 @@ func (x *SlowQueriesRequest) String() string {
 func (*SlowQueriesRequest) ProtoMessage() {}
 
 func (x *SlowQueriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[88]
+	mi := &file_fepb_fe_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7145,7 +7240,7 @@ func (x *SlowQueriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQueriesRequest.ProtoReflect.Descriptor instead.
 func (*SlowQueriesRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{88}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *SlowQueriesRequest) GetUser() string {
@@ -7172,7 +7267,7 @@ type SlowQueriesReply struct {
 
 func (x *SlowQueriesReply) Reset() {
 	*x = SlowQueriesReply{}
-	mi := &file_fepb_fe_proto_msgTypes[89]
+	mi := &file_fepb_fe_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7184,7 +7279,7 @@ func (x *SlowQueriesReply) String() string {
 func (*SlowQueriesReply) ProtoMessage() {}
 
 func (x *SlowQueriesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[89]
+	mi := &file_fepb_fe_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7197,7 +7292,7 @@ func (x *SlowQueriesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQueriesReply.ProtoReflect.Descriptor instead.
 func (*SlowQueriesReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{89}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *SlowQueriesReply) GetQueries() []*SlowQuery {
@@ -7227,7 +7322,7 @@ type SlowQuery struct {
 
 func (x *SlowQuery) Reset() {
 	*x = SlowQuery{}
-	mi := &file_fepb_fe_proto_msgTypes[90]
+	mi := &file_fepb_fe_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7239,7 +7334,7 @@ func (x *SlowQuery) String() string {
 func (*SlowQuery) ProtoMessage() {}
 
 func (x *SlowQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[90]
+	mi := &file_fepb_fe_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7252,7 +7347,7 @@ func (x *SlowQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowQuery.ProtoReflect.Descriptor instead.
 func (*SlowQuery) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{90}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *SlowQuery) GetId() string {
@@ -7338,7 +7433,7 @@ type KillRequest struct {
 
 func (x *KillRequest) Reset() {
 	*x = KillRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[91]
+	mi := &file_fepb_fe_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7350,7 +7445,7 @@ func (x *KillRequest) String() string {
 func (*KillRequest) ProtoMessage() {}
 
 func (x *KillRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[91]
+	mi := &file_fepb_fe_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7363,7 +7458,7 @@ func (x *KillRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillRequest.ProtoReflect.Descriptor instead.
 func (*KillRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{91}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *KillRequest) GetId() uint32 {
@@ -7397,7 +7492,7 @@ type KillReply struct {
 
 func (x *KillReply) Reset() {
 	*x = KillReply{}
-	mi := &file_fepb_fe_proto_msgTypes[92]
+	mi := &file_fepb_fe_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7409,7 +7504,7 @@ func (x *KillReply) String() string {
 func (*KillReply) ProtoMessage() {}
 
 func (x *KillReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[92]
+	mi := &file_fepb_fe_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7422,7 +7517,7 @@ func (x *KillReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KillReply.ProtoReflect.Descriptor instead.
 func (*KillReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{92}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *KillReply) GetFound() bool {
@@ -7449,7 +7544,7 @@ type RedirectRequest struct {
 
 func (x *RedirectRequest) Reset() {
 	*x = RedirectRequest{}
-	mi := &file_fepb_fe_proto_msgTypes[93]
+	mi := &file_fepb_fe_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7461,7 +7556,7 @@ func (x *RedirectRequest) String() string {
 func (*RedirectRequest) ProtoMessage() {}
 
 func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[93]
+	mi := &file_fepb_fe_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7474,7 +7569,7 @@ func (x *RedirectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectRequest.ProtoReflect.Descriptor instead.
 func (*RedirectRequest) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{93}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *RedirectRequest) GetMethod() string {
@@ -7536,7 +7631,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_fepb_fe_proto_msgTypes[94]
+	mi := &file_fepb_fe_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7548,7 +7643,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[94]
+	mi := &file_fepb_fe_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7561,7 +7656,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{94}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Header) GetName() string {
@@ -7589,7 +7684,7 @@ type RedirectReply struct {
 
 func (x *RedirectReply) Reset() {
 	*x = RedirectReply{}
-	mi := &file_fepb_fe_proto_msgTypes[95]
+	mi := &file_fepb_fe_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7601,7 +7696,7 @@ func (x *RedirectReply) String() string {
 func (*RedirectReply) ProtoMessage() {}
 
 func (x *RedirectReply) ProtoReflect() protoreflect.Message {
-	mi := &file_fepb_fe_proto_msgTypes[95]
+	mi := &file_fepb_fe_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7614,7 +7709,7 @@ func (x *RedirectReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedirectReply.ProtoReflect.Descriptor instead.
 func (*RedirectReply) Descriptor() ([]byte, []int) {
-	return file_fepb_fe_proto_rawDescGZIP(), []int{95}
+	return file_fepb_fe_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *RedirectReply) GetStatus() int32 {
@@ -8057,7 +8152,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\aversion\x18\x02 \x01(\x03R\aversion\x123\n" +
 	"\atablets\x18\x03 \x03(\v2\x19.dorisgo.fepb.TabletWriteR\atablets\x12\x18\n" +
 	"\amirrors\x18x \x01(\x03R\amirrors\x12\x14\n" +
-	"\x05quick\x18\x04 \x01(\bR\x05quick\"\xc6\x05\n" +
+	"\x05quick\x18\x04 \x01(\bR\x05quick\"\xa1\x06\n" +
 	"\rCommitRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x15\n" +
@@ -8084,7 +8179,12 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\bprogress\x18\x11 \x01(\fR\bprogress\x12)\n" +
 	"\x05draft\x18\x12 \x01(\v2\x13.dorisgo.fepb.DraftR\x05draft\x12\x18\n" +
 	"\apartial\x18\x13 \x01(\bR\apartial\x12\x18\n" +
-	"\aderived\x18\x14 \x01(\fR\aderived\"\xa2\x02\n" +
+	"\aderived\x18\x14 \x01(\fR\aderived\x12#\n" +
+	"\rremoval_stamp\x18\x15 \x01(\x03R\fremovalStamp\x124\n" +
+	"\tdeletions\x18\x16 \x03(\v2\x16.dorisgo.fepb.DeletionR\tdeletions\"C\n" +
+	"\bDeletion\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x1c\n" +
+	"\tpredicate\x18\x02 \x01(\fR\tpredicate\"\xa2\x02\n" +
 	"\x05Draft\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x19\n" +
 	"\bmade_fsm\x18\x02 \x01(\x03R\amadeFsm\x12\x19\n" +
@@ -8098,19 +8198,23 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\vcoordinator\x18\b \x01(\tR\vcoordinator\x12\x18\n" +
 	"\abarrier\x18\t \x01(\x03R\abarrier\x12\"\n" +
 	"\rfirst_auto_id\x18\n" +
-	" \x01(\x03R\vfirstAutoId\"\xe1\x01\n" +
+	" \x01(\x03R\vfirstAutoId\"\xfd\x01\n" +
 	"\vCommitReply\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\x05R\x05state\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12/\n" +
 	"\x05taken\x18\x03 \x03(\v2\x19.dorisgo.fepb.TokenHolderR\x05taken\x12,\n" +
 	"\x04next\x18\x04 \x01(\v2\x18.dorisgo.fepb.BeginReplyR\x04next\x120\n" +
 	"\blog_mark\x18\x05 \x01(\v2\x15.dorisgo.fepb.LogMarkR\alogMark\x12\x15\n" +
-	"\x06txn_id\x18\x06 \x01(\x03R\x05txnId\"b\n" +
+	"\x06txn_id\x18\x06 \x01(\x03R\x05txnId\x12\x1a\n" +
+	"\bremovals\x18\a \x03(\fR\bremovals\"\x99\x01\n" +
 	"\vTokenHolder\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x06R\x03key\x12\x15\n" +
 	"\x06txn_id\x18\x02 \x01(\x03R\x05txnId\x12\x14\n" +
 	"\x05label\x18\x03 \x01(\tR\x05label\x12\x14\n" +
-	"\x05match\x18\x04 \x01(\rR\x05match\"R\n" +
+	"\x05match\x18\x04 \x01(\rR\x05match\x12\x14\n" +
+	"\x05stamp\x18\x05 \x01(\x03R\x05stamp\x12\x1f\n" +
+	"\vtable_epoch\x18\x06 \x01(\x04R\n" +
+	"tableEpoch\"R\n" +
 	"\x11CheckTokenRequest\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\x06R\x03key\x12\x10\n" +
@@ -8437,7 +8541,7 @@ func file_fepb_fe_proto_rawDescGZIP() []byte {
 }
 
 var file_fepb_fe_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 112)
+var file_fepb_fe_proto_msgTypes = make([]protoimpl.MessageInfo, 113)
 var file_fepb_fe_proto_goTypes = []any{
 	(WalCopy)(0),                  // 0: dorisgo.fepb.WalCopy
 	(TableFate)(0),                // 1: dorisgo.fepb.TableFate
@@ -8484,77 +8588,78 @@ var file_fepb_fe_proto_goTypes = []any{
 	(*Copied)(nil),                // 42: dorisgo.fepb.Copied
 	(*PartitionWrite)(nil),        // 43: dorisgo.fepb.PartitionWrite
 	(*CommitRequest)(nil),         // 44: dorisgo.fepb.CommitRequest
-	(*Draft)(nil),                 // 45: dorisgo.fepb.Draft
-	(*CommitReply)(nil),           // 46: dorisgo.fepb.CommitReply
-	(*TokenHolder)(nil),           // 47: dorisgo.fepb.TokenHolder
-	(*CheckTokenRequest)(nil),     // 48: dorisgo.fepb.CheckTokenRequest
-	(*CheckTokenReply)(nil),       // 49: dorisgo.fepb.CheckTokenReply
-	(*ReplaceableRequest)(nil),    // 50: dorisgo.fepb.ReplaceableRequest
-	(*ReplaceableReply)(nil),      // 51: dorisgo.fepb.ReplaceableReply
-	(*MayStopRequest)(nil),        // 52: dorisgo.fepb.MayStopRequest
-	(*MayStopReply)(nil),          // 53: dorisgo.fepb.MayStopReply
-	(*ReportLoginRequest)(nil),    // 54: dorisgo.fepb.ReportLoginRequest
-	(*ReportLoginReply)(nil),      // 55: dorisgo.fepb.ReportLoginReply
-	(*AbortRequest)(nil),          // 56: dorisgo.fepb.AbortRequest
-	(*AbortReply)(nil),            // 57: dorisgo.fepb.AbortReply
-	(*FinishTwoPhaseRequest)(nil), // 58: dorisgo.fepb.FinishTwoPhaseRequest
-	(*FinishTwoPhaseReply)(nil),   // 59: dorisgo.fepb.FinishTwoPhaseReply
-	(*TakeOverRequest)(nil),       // 60: dorisgo.fepb.TakeOverRequest
-	(*TakeOverReply)(nil),         // 61: dorisgo.fepb.TakeOverReply
-	(*ReleaseRequest)(nil),        // 62: dorisgo.fepb.ReleaseRequest
-	(*ReleaseReply)(nil),          // 63: dorisgo.fepb.ReleaseReply
-	(*OutcomesRequest)(nil),       // 64: dorisgo.fepb.OutcomesRequest
-	(*Outcome)(nil),               // 65: dorisgo.fepb.Outcome
-	(*OutcomesReply)(nil),         // 66: dorisgo.fepb.OutcomesReply
-	(*WatchCatalogRequest)(nil),   // 67: dorisgo.fepb.WatchCatalogRequest
-	(*TableChange)(nil),           // 68: dorisgo.fepb.TableChange
-	(*CatalogEvent)(nil),          // 69: dorisgo.fepb.CatalogEvent
-	(*CatalogIndexRequest)(nil),   // 70: dorisgo.fepb.CatalogIndexRequest
-	(*CatalogIndexReply)(nil),     // 71: dorisgo.fepb.CatalogIndexReply
-	(*ReadIndexRequest)(nil),      // 72: dorisgo.fepb.ReadIndexRequest
-	(*ReadIndexReply)(nil),        // 73: dorisgo.fepb.ReadIndexReply
-	(*ChangeRequest)(nil),         // 74: dorisgo.fepb.ChangeRequest
-	(*ChangeReply)(nil),           // 75: dorisgo.fepb.ChangeReply
-	(*StateHashRequest)(nil),      // 76: dorisgo.fepb.StateHashRequest
-	(*StateHashReply)(nil),        // 77: dorisgo.fepb.StateHashReply
-	(*GonePartitionsRequest)(nil), // 78: dorisgo.fepb.GonePartitionsRequest
-	(*GonePartitionsReply)(nil),   // 79: dorisgo.fepb.GonePartitionsReply
-	(*GroupTableRequest)(nil),     // 80: dorisgo.fepb.GroupTableRequest
-	(*GroupTableReply)(nil),       // 81: dorisgo.fepb.GroupTableReply
-	(*GoneReplicasRequest)(nil),   // 82: dorisgo.fepb.GoneReplicasRequest
-	(*GoneReplicasReply)(nil),     // 83: dorisgo.fepb.GoneReplicasReply
-	(*WatchHintsRequest)(nil),     // 84: dorisgo.fepb.WatchHintsRequest
-	(*Hints)(nil),                 // 85: dorisgo.fepb.Hints
-	(*ShowRequest)(nil),           // 86: dorisgo.fepb.ShowRequest
-	(*ShowReply)(nil),             // 87: dorisgo.fepb.ShowReply
-	(*Row)(nil),                   // 88: dorisgo.fepb.Row
-	(*ProcessesRequest)(nil),      // 89: dorisgo.fepb.ProcessesRequest
-	(*ProcessesReply)(nil),        // 90: dorisgo.fepb.ProcessesReply
-	(*Process)(nil),               // 91: dorisgo.fepb.Process
-	(*SlowQueriesRequest)(nil),    // 92: dorisgo.fepb.SlowQueriesRequest
-	(*SlowQueriesReply)(nil),      // 93: dorisgo.fepb.SlowQueriesReply
-	(*SlowQuery)(nil),             // 94: dorisgo.fepb.SlowQuery
-	(*KillRequest)(nil),           // 95: dorisgo.fepb.KillRequest
-	(*KillReply)(nil),             // 96: dorisgo.fepb.KillReply
-	(*RedirectRequest)(nil),       // 97: dorisgo.fepb.RedirectRequest
-	(*Header)(nil),                // 98: dorisgo.fepb.Header
-	(*RedirectReply)(nil),         // 99: dorisgo.fepb.RedirectReply
-	nil,                           // 100: dorisgo.fepb.RegisterRequest.DurableEntry
-	nil,                           // 101: dorisgo.fepb.RegisterRequest.PublishedEntry
-	nil,                           // 102: dorisgo.fepb.RegisterReply.ReportedDurableEntry
-	nil,                           // 103: dorisgo.fepb.RegisterReply.ClonedReplicasEntry
-	nil,                           // 104: dorisgo.fepb.HeartbeatRequest.DurableEntry
-	nil,                           // 105: dorisgo.fepb.HeartbeatReply.VisibleEntry
-	nil,                           // 106: dorisgo.fepb.HeartbeatReply.SuspectsEntry
-	nil,                           // 107: dorisgo.fepb.HeartbeatReply.SpreadEntry
-	nil,                           // 108: dorisgo.fepb.HeartbeatReply.MovedEntry
-	nil,                           // 109: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
-	nil,                           // 110: dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
-	nil,                           // 111: dorisgo.fepb.CatalogEvent.GlobalsEntry
-	nil,                           // 112: dorisgo.fepb.Hints.SpreadEntry
-	nil,                           // 113: dorisgo.fepb.Hints.FlightEntry
-	nil,                           // 114: dorisgo.fepb.Hints.SuspectsEntry
-	nil,                           // 115: dorisgo.fepb.Hints.MovedEntry
+	(*Deletion)(nil),              // 45: dorisgo.fepb.Deletion
+	(*Draft)(nil),                 // 46: dorisgo.fepb.Draft
+	(*CommitReply)(nil),           // 47: dorisgo.fepb.CommitReply
+	(*TokenHolder)(nil),           // 48: dorisgo.fepb.TokenHolder
+	(*CheckTokenRequest)(nil),     // 49: dorisgo.fepb.CheckTokenRequest
+	(*CheckTokenReply)(nil),       // 50: dorisgo.fepb.CheckTokenReply
+	(*ReplaceableRequest)(nil),    // 51: dorisgo.fepb.ReplaceableRequest
+	(*ReplaceableReply)(nil),      // 52: dorisgo.fepb.ReplaceableReply
+	(*MayStopRequest)(nil),        // 53: dorisgo.fepb.MayStopRequest
+	(*MayStopReply)(nil),          // 54: dorisgo.fepb.MayStopReply
+	(*ReportLoginRequest)(nil),    // 55: dorisgo.fepb.ReportLoginRequest
+	(*ReportLoginReply)(nil),      // 56: dorisgo.fepb.ReportLoginReply
+	(*AbortRequest)(nil),          // 57: dorisgo.fepb.AbortRequest
+	(*AbortReply)(nil),            // 58: dorisgo.fepb.AbortReply
+	(*FinishTwoPhaseRequest)(nil), // 59: dorisgo.fepb.FinishTwoPhaseRequest
+	(*FinishTwoPhaseReply)(nil),   // 60: dorisgo.fepb.FinishTwoPhaseReply
+	(*TakeOverRequest)(nil),       // 61: dorisgo.fepb.TakeOverRequest
+	(*TakeOverReply)(nil),         // 62: dorisgo.fepb.TakeOverReply
+	(*ReleaseRequest)(nil),        // 63: dorisgo.fepb.ReleaseRequest
+	(*ReleaseReply)(nil),          // 64: dorisgo.fepb.ReleaseReply
+	(*OutcomesRequest)(nil),       // 65: dorisgo.fepb.OutcomesRequest
+	(*Outcome)(nil),               // 66: dorisgo.fepb.Outcome
+	(*OutcomesReply)(nil),         // 67: dorisgo.fepb.OutcomesReply
+	(*WatchCatalogRequest)(nil),   // 68: dorisgo.fepb.WatchCatalogRequest
+	(*TableChange)(nil),           // 69: dorisgo.fepb.TableChange
+	(*CatalogEvent)(nil),          // 70: dorisgo.fepb.CatalogEvent
+	(*CatalogIndexRequest)(nil),   // 71: dorisgo.fepb.CatalogIndexRequest
+	(*CatalogIndexReply)(nil),     // 72: dorisgo.fepb.CatalogIndexReply
+	(*ReadIndexRequest)(nil),      // 73: dorisgo.fepb.ReadIndexRequest
+	(*ReadIndexReply)(nil),        // 74: dorisgo.fepb.ReadIndexReply
+	(*ChangeRequest)(nil),         // 75: dorisgo.fepb.ChangeRequest
+	(*ChangeReply)(nil),           // 76: dorisgo.fepb.ChangeReply
+	(*StateHashRequest)(nil),      // 77: dorisgo.fepb.StateHashRequest
+	(*StateHashReply)(nil),        // 78: dorisgo.fepb.StateHashReply
+	(*GonePartitionsRequest)(nil), // 79: dorisgo.fepb.GonePartitionsRequest
+	(*GonePartitionsReply)(nil),   // 80: dorisgo.fepb.GonePartitionsReply
+	(*GroupTableRequest)(nil),     // 81: dorisgo.fepb.GroupTableRequest
+	(*GroupTableReply)(nil),       // 82: dorisgo.fepb.GroupTableReply
+	(*GoneReplicasRequest)(nil),   // 83: dorisgo.fepb.GoneReplicasRequest
+	(*GoneReplicasReply)(nil),     // 84: dorisgo.fepb.GoneReplicasReply
+	(*WatchHintsRequest)(nil),     // 85: dorisgo.fepb.WatchHintsRequest
+	(*Hints)(nil),                 // 86: dorisgo.fepb.Hints
+	(*ShowRequest)(nil),           // 87: dorisgo.fepb.ShowRequest
+	(*ShowReply)(nil),             // 88: dorisgo.fepb.ShowReply
+	(*Row)(nil),                   // 89: dorisgo.fepb.Row
+	(*ProcessesRequest)(nil),      // 90: dorisgo.fepb.ProcessesRequest
+	(*ProcessesReply)(nil),        // 91: dorisgo.fepb.ProcessesReply
+	(*Process)(nil),               // 92: dorisgo.fepb.Process
+	(*SlowQueriesRequest)(nil),    // 93: dorisgo.fepb.SlowQueriesRequest
+	(*SlowQueriesReply)(nil),      // 94: dorisgo.fepb.SlowQueriesReply
+	(*SlowQuery)(nil),             // 95: dorisgo.fepb.SlowQuery
+	(*KillRequest)(nil),           // 96: dorisgo.fepb.KillRequest
+	(*KillReply)(nil),             // 97: dorisgo.fepb.KillReply
+	(*RedirectRequest)(nil),       // 98: dorisgo.fepb.RedirectRequest
+	(*Header)(nil),                // 99: dorisgo.fepb.Header
+	(*RedirectReply)(nil),         // 100: dorisgo.fepb.RedirectReply
+	nil,                           // 101: dorisgo.fepb.RegisterRequest.DurableEntry
+	nil,                           // 102: dorisgo.fepb.RegisterRequest.PublishedEntry
+	nil,                           // 103: dorisgo.fepb.RegisterReply.ReportedDurableEntry
+	nil,                           // 104: dorisgo.fepb.RegisterReply.ClonedReplicasEntry
+	nil,                           // 105: dorisgo.fepb.HeartbeatRequest.DurableEntry
+	nil,                           // 106: dorisgo.fepb.HeartbeatReply.VisibleEntry
+	nil,                           // 107: dorisgo.fepb.HeartbeatReply.SuspectsEntry
+	nil,                           // 108: dorisgo.fepb.HeartbeatReply.SpreadEntry
+	nil,                           // 109: dorisgo.fepb.HeartbeatReply.MovedEntry
+	nil,                           // 110: dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	nil,                           // 111: dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	nil,                           // 112: dorisgo.fepb.CatalogEvent.GlobalsEntry
+	nil,                           // 113: dorisgo.fepb.Hints.SpreadEntry
+	nil,                           // 114: dorisgo.fepb.Hints.FlightEntry
+	nil,                           // 115: dorisgo.fepb.Hints.SuspectsEntry
+	nil,                           // 116: dorisgo.fepb.Hints.MovedEntry
 }
 var file_fepb_fe_proto_depIdxs = []int32{
 	9,   // 0: dorisgo.fepb.EnsureTableRequest.columns:type_name -> dorisgo.fepb.WantedColumn
@@ -8564,13 +8669,13 @@ var file_fepb_fe_proto_depIdxs = []int32{
 	27,  // 4: dorisgo.fepb.FrontendHealth.sender_notices:type_name -> dorisgo.fepb.SenderNotice
 	20,  // 5: dorisgo.fepb.RegisterRequest.dirs:type_name -> dorisgo.fepb.Dir
 	33,  // 6: dorisgo.fepb.RegisterRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	100, // 7: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
+	101, // 7: dorisgo.fepb.RegisterRequest.durable:type_name -> dorisgo.fepb.RegisterRequest.DurableEntry
 	22,  // 8: dorisgo.fepb.RegisterRequest.log_mark:type_name -> dorisgo.fepb.LogMark
-	101, // 9: dorisgo.fepb.RegisterRequest.published:type_name -> dorisgo.fepb.RegisterRequest.PublishedEntry
+	102, // 9: dorisgo.fepb.RegisterRequest.published:type_name -> dorisgo.fepb.RegisterRequest.PublishedEntry
 	14,  // 10: dorisgo.fepb.RegisterRequest.site:type_name -> dorisgo.fepb.Site
-	102, // 11: dorisgo.fepb.RegisterReply.reported_durable:type_name -> dorisgo.fepb.RegisterReply.ReportedDurableEntry
-	103, // 12: dorisgo.fepb.RegisterReply.cloned_replicas:type_name -> dorisgo.fepb.RegisterReply.ClonedReplicasEntry
-	104, // 13: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
+	103, // 11: dorisgo.fepb.RegisterReply.reported_durable:type_name -> dorisgo.fepb.RegisterReply.ReportedDurableEntry
+	104, // 12: dorisgo.fepb.RegisterReply.cloned_replicas:type_name -> dorisgo.fepb.RegisterReply.ClonedReplicasEntry
+	105, // 13: dorisgo.fepb.HeartbeatRequest.durable:type_name -> dorisgo.fepb.HeartbeatRequest.DurableEntry
 	33,  // 14: dorisgo.fepb.HeartbeatRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
 	26,  // 15: dorisgo.fepb.HeartbeatRequest.findings:type_name -> dorisgo.fepb.Findings
 	25,  // 16: dorisgo.fepb.HeartbeatRequest.flight:type_name -> dorisgo.fepb.FlightPort
@@ -8583,118 +8688,119 @@ var file_fepb_fe_proto_depIdxs = []int32{
 	27,  // 23: dorisgo.fepb.Findings.sender_notices:type_name -> dorisgo.fepb.SenderNotice
 	3,   // 24: dorisgo.fepb.Failure.kind:type_name -> dorisgo.fepb.Failure.Kind
 	33,  // 25: dorisgo.fepb.OrphanPartition.replicas:type_name -> dorisgo.fepb.ReplicaState
-	105, // 26: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
+	106, // 26: dorisgo.fepb.HeartbeatReply.visible:type_name -> dorisgo.fepb.HeartbeatReply.VisibleEntry
 	32,  // 27: dorisgo.fepb.HeartbeatReply.forgotten:type_name -> dorisgo.fepb.IDRange
-	106, // 28: dorisgo.fepb.HeartbeatReply.suspects:type_name -> dorisgo.fepb.HeartbeatReply.SuspectsEntry
-	107, // 29: dorisgo.fepb.HeartbeatReply.spread:type_name -> dorisgo.fepb.HeartbeatReply.SpreadEntry
-	108, // 30: dorisgo.fepb.HeartbeatReply.moved:type_name -> dorisgo.fepb.HeartbeatReply.MovedEntry
+	107, // 28: dorisgo.fepb.HeartbeatReply.suspects:type_name -> dorisgo.fepb.HeartbeatReply.SuspectsEntry
+	108, // 29: dorisgo.fepb.HeartbeatReply.spread:type_name -> dorisgo.fepb.HeartbeatReply.SpreadEntry
+	109, // 30: dorisgo.fepb.HeartbeatReply.moved:type_name -> dorisgo.fepb.HeartbeatReply.MovedEntry
 	19,  // 31: dorisgo.fepb.BeginRequest.owner:type_name -> dorisgo.fepb.Owner
 	36,  // 32: dorisgo.fepb.BeginRequest.uses:type_name -> dorisgo.fepb.Use
-	109, // 33: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
+	110, // 33: dorisgo.fepb.AwaitEarlierReply.committed:type_name -> dorisgo.fepb.AwaitEarlierReply.CommittedEntry
 	41,  // 34: dorisgo.fepb.PartitionWrite.tablets:type_name -> dorisgo.fepb.TabletWrite
 	19,  // 35: dorisgo.fepb.CommitRequest.owner:type_name -> dorisgo.fepb.Owner
 	43,  // 36: dorisgo.fepb.CommitRequest.partitions:type_name -> dorisgo.fepb.PartitionWrite
 	37,  // 37: dorisgo.fepb.CommitRequest.bases:type_name -> dorisgo.fepb.Base
 	42,  // 38: dorisgo.fepb.CommitRequest.copied:type_name -> dorisgo.fepb.Copied
 	35,  // 39: dorisgo.fepb.CommitRequest.name:type_name -> dorisgo.fepb.BeginRequest
-	45,  // 40: dorisgo.fepb.CommitRequest.draft:type_name -> dorisgo.fepb.Draft
-	47,  // 41: dorisgo.fepb.CommitReply.taken:type_name -> dorisgo.fepb.TokenHolder
-	38,  // 42: dorisgo.fepb.CommitReply.next:type_name -> dorisgo.fepb.BeginReply
-	22,  // 43: dorisgo.fepb.CommitReply.log_mark:type_name -> dorisgo.fepb.LogMark
-	47,  // 44: dorisgo.fepb.CheckTokenReply.stored:type_name -> dorisgo.fepb.TokenHolder
-	19,  // 45: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
-	0,   // 46: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
-	1,   // 47: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
-	110, // 48: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
-	43,  // 49: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
-	65,  // 50: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
-	111, // 51: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
-	22,  // 52: dorisgo.fepb.CatalogEvent.log_mark:type_name -> dorisgo.fepb.LogMark
-	68,  // 53: dorisgo.fepb.CatalogEvent.changed_tables:type_name -> dorisgo.fepb.TableChange
-	33,  // 54: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
-	112, // 55: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
-	113, // 56: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
-	114, // 57: dorisgo.fepb.Hints.suspects:type_name -> dorisgo.fepb.Hints.SuspectsEntry
-	115, // 58: dorisgo.fepb.Hints.moved:type_name -> dorisgo.fepb.Hints.MovedEntry
-	88,  // 59: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
-	91,  // 60: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
-	94,  // 61: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
-	98,  // 62: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
-	98,  // 63: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
-	2,   // 64: dorisgo.fepb.HeartbeatReply.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
-	25,  // 65: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
-	2,   // 66: dorisgo.fepb.Hints.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
-	24,  // 67: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
-	35,  // 68: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
-	44,  // 69: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
-	56,  // 70: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
-	58,  // 71: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
-	60,  // 72: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
-	62,  // 73: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
-	64,  // 74: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
-	78,  // 75: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
-	80,  // 76: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
-	82,  // 77: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
-	67,  // 78: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
-	74,  // 79: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
-	70,  // 80: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
-	39,  // 81: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
-	72,  // 82: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
-	6,   // 83: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
-	8,   // 84: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
-	4,   // 85: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
-	48,  // 86: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
-	54,  // 87: dorisgo.fepb.Frontend.ReportLogin:input_type -> dorisgo.fepb.ReportLoginRequest
-	52,  // 88: dorisgo.fepb.Frontend.MayStop:input_type -> dorisgo.fepb.MayStopRequest
-	50,  // 89: dorisgo.fepb.Frontend.Replaceable:input_type -> dorisgo.fepb.ReplaceableRequest
-	76,  // 90: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
-	84,  // 91: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
-	86,  // 92: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
-	89,  // 93: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
-	95,  // 94: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
-	92,  // 95: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
-	97,  // 96: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
-	11,  // 97: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
-	15,  // 98: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
-	17,  // 99: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
-	34,  // 100: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
-	38,  // 101: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
-	46,  // 102: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
-	57,  // 103: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
-	59,  // 104: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
-	61,  // 105: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
-	63,  // 106: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
-	66,  // 107: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
-	79,  // 108: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
-	81,  // 109: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
-	83,  // 110: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
-	69,  // 111: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
-	75,  // 112: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
-	71,  // 113: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
-	40,  // 114: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
-	73,  // 115: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
-	7,   // 116: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
-	10,  // 117: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
-	5,   // 118: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
-	49,  // 119: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
-	55,  // 120: dorisgo.fepb.Frontend.ReportLogin:output_type -> dorisgo.fepb.ReportLoginReply
-	53,  // 121: dorisgo.fepb.Frontend.MayStop:output_type -> dorisgo.fepb.MayStopReply
-	51,  // 122: dorisgo.fepb.Frontend.Replaceable:output_type -> dorisgo.fepb.ReplaceableReply
-	77,  // 123: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
-	85,  // 124: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
-	87,  // 125: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
-	90,  // 126: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
-	96,  // 127: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
-	93,  // 128: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
-	99,  // 129: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
-	12,  // 130: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
-	16,  // 131: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
-	18,  // 132: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
-	100, // [100:133] is the sub-list for method output_type
-	67,  // [67:100] is the sub-list for method input_type
-	67,  // [67:67] is the sub-list for extension type_name
-	67,  // [67:67] is the sub-list for extension extendee
-	0,   // [0:67] is the sub-list for field type_name
+	46,  // 40: dorisgo.fepb.CommitRequest.draft:type_name -> dorisgo.fepb.Draft
+	45,  // 41: dorisgo.fepb.CommitRequest.deletions:type_name -> dorisgo.fepb.Deletion
+	48,  // 42: dorisgo.fepb.CommitReply.taken:type_name -> dorisgo.fepb.TokenHolder
+	38,  // 43: dorisgo.fepb.CommitReply.next:type_name -> dorisgo.fepb.BeginReply
+	22,  // 44: dorisgo.fepb.CommitReply.log_mark:type_name -> dorisgo.fepb.LogMark
+	48,  // 45: dorisgo.fepb.CheckTokenReply.stored:type_name -> dorisgo.fepb.TokenHolder
+	19,  // 46: dorisgo.fepb.AbortRequest.owner:type_name -> dorisgo.fepb.Owner
+	0,   // 47: dorisgo.fepb.TakeOverRequest.copy:type_name -> dorisgo.fepb.WalCopy
+	1,   // 48: dorisgo.fepb.TakeOverReply.table:type_name -> dorisgo.fepb.TableFate
+	111, // 49: dorisgo.fepb.OutcomesRequest.existed_fsm:type_name -> dorisgo.fepb.OutcomesRequest.ExistedFsmEntry
+	43,  // 50: dorisgo.fepb.Outcome.partitions:type_name -> dorisgo.fepb.PartitionWrite
+	66,  // 51: dorisgo.fepb.OutcomesReply.outcomes:type_name -> dorisgo.fepb.Outcome
+	112, // 52: dorisgo.fepb.CatalogEvent.globals:type_name -> dorisgo.fepb.CatalogEvent.GlobalsEntry
+	22,  // 53: dorisgo.fepb.CatalogEvent.log_mark:type_name -> dorisgo.fepb.LogMark
+	69,  // 54: dorisgo.fepb.CatalogEvent.changed_tables:type_name -> dorisgo.fepb.TableChange
+	33,  // 55: dorisgo.fepb.GoneReplicasRequest.replicas:type_name -> dorisgo.fepb.ReplicaState
+	113, // 56: dorisgo.fepb.Hints.spread:type_name -> dorisgo.fepb.Hints.SpreadEntry
+	114, // 57: dorisgo.fepb.Hints.flight:type_name -> dorisgo.fepb.Hints.FlightEntry
+	115, // 58: dorisgo.fepb.Hints.suspects:type_name -> dorisgo.fepb.Hints.SuspectsEntry
+	116, // 59: dorisgo.fepb.Hints.moved:type_name -> dorisgo.fepb.Hints.MovedEntry
+	89,  // 60: dorisgo.fepb.ShowReply.rows:type_name -> dorisgo.fepb.Row
+	92,  // 61: dorisgo.fepb.ProcessesReply.processes:type_name -> dorisgo.fepb.Process
+	95,  // 62: dorisgo.fepb.SlowQueriesReply.queries:type_name -> dorisgo.fepb.SlowQuery
+	99,  // 63: dorisgo.fepb.RedirectRequest.headers:type_name -> dorisgo.fepb.Header
+	99,  // 64: dorisgo.fepb.RedirectReply.headers:type_name -> dorisgo.fepb.Header
+	2,   // 65: dorisgo.fepb.HeartbeatReply.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
+	25,  // 66: dorisgo.fepb.Hints.FlightEntry.value:type_name -> dorisgo.fepb.FlightPort
+	2,   // 67: dorisgo.fepb.Hints.SuspectsEntry.value:type_name -> dorisgo.fepb.Suspicion
+	24,  // 68: dorisgo.fepb.Frontend.Heartbeat:input_type -> dorisgo.fepb.HeartbeatRequest
+	35,  // 69: dorisgo.fepb.Frontend.Begin:input_type -> dorisgo.fepb.BeginRequest
+	44,  // 70: dorisgo.fepb.Frontend.Commit:input_type -> dorisgo.fepb.CommitRequest
+	57,  // 71: dorisgo.fepb.Frontend.Abort:input_type -> dorisgo.fepb.AbortRequest
+	59,  // 72: dorisgo.fepb.Frontend.FinishTwoPhase:input_type -> dorisgo.fepb.FinishTwoPhaseRequest
+	61,  // 73: dorisgo.fepb.Frontend.TakeOver:input_type -> dorisgo.fepb.TakeOverRequest
+	63,  // 74: dorisgo.fepb.Frontend.Release:input_type -> dorisgo.fepb.ReleaseRequest
+	65,  // 75: dorisgo.fepb.Frontend.Outcomes:input_type -> dorisgo.fepb.OutcomesRequest
+	79,  // 76: dorisgo.fepb.Frontend.GonePartitions:input_type -> dorisgo.fepb.GonePartitionsRequest
+	81,  // 77: dorisgo.fepb.Frontend.GroupTable:input_type -> dorisgo.fepb.GroupTableRequest
+	83,  // 78: dorisgo.fepb.Frontend.GoneReplicas:input_type -> dorisgo.fepb.GoneReplicasRequest
+	68,  // 79: dorisgo.fepb.Frontend.WatchCatalog:input_type -> dorisgo.fepb.WatchCatalogRequest
+	75,  // 80: dorisgo.fepb.Frontend.Change:input_type -> dorisgo.fepb.ChangeRequest
+	71,  // 81: dorisgo.fepb.Frontend.CatalogIndex:input_type -> dorisgo.fepb.CatalogIndexRequest
+	39,  // 82: dorisgo.fepb.Frontend.AwaitEarlier:input_type -> dorisgo.fepb.AwaitEarlierRequest
+	73,  // 83: dorisgo.fepb.Frontend.ReadIndex:input_type -> dorisgo.fepb.ReadIndexRequest
+	6,   // 84: dorisgo.fepb.Frontend.AddPartitions:input_type -> dorisgo.fepb.AddPartitionsRequest
+	8,   // 85: dorisgo.fepb.Frontend.EnsureTable:input_type -> dorisgo.fepb.EnsureTableRequest
+	4,   // 86: dorisgo.fepb.Frontend.TakeIDs:input_type -> dorisgo.fepb.TakeIDsRequest
+	49,  // 87: dorisgo.fepb.Frontend.CheckToken:input_type -> dorisgo.fepb.CheckTokenRequest
+	55,  // 88: dorisgo.fepb.Frontend.ReportLogin:input_type -> dorisgo.fepb.ReportLoginRequest
+	53,  // 89: dorisgo.fepb.Frontend.MayStop:input_type -> dorisgo.fepb.MayStopRequest
+	51,  // 90: dorisgo.fepb.Frontend.Replaceable:input_type -> dorisgo.fepb.ReplaceableRequest
+	77,  // 91: dorisgo.fepb.Frontend.StateHash:input_type -> dorisgo.fepb.StateHashRequest
+	85,  // 92: dorisgo.fepb.Frontend.WatchHints:input_type -> dorisgo.fepb.WatchHintsRequest
+	87,  // 93: dorisgo.fepb.Frontend.Show:input_type -> dorisgo.fepb.ShowRequest
+	90,  // 94: dorisgo.fepb.Frontend.Processes:input_type -> dorisgo.fepb.ProcessesRequest
+	96,  // 95: dorisgo.fepb.Frontend.Kill:input_type -> dorisgo.fepb.KillRequest
+	93,  // 96: dorisgo.fepb.Frontend.SlowQueries:input_type -> dorisgo.fepb.SlowQueriesRequest
+	98,  // 97: dorisgo.fepb.Frontend.Redirect:input_type -> dorisgo.fepb.RedirectRequest
+	11,  // 98: dorisgo.fepb.Membership.Status:input_type -> dorisgo.fepb.StatusRequest
+	15,  // 99: dorisgo.fepb.Membership.Promise:input_type -> dorisgo.fepb.PromiseRequest
+	17,  // 100: dorisgo.fepb.Membership.Join:input_type -> dorisgo.fepb.JoinRequest
+	34,  // 101: dorisgo.fepb.Frontend.Heartbeat:output_type -> dorisgo.fepb.HeartbeatReply
+	38,  // 102: dorisgo.fepb.Frontend.Begin:output_type -> dorisgo.fepb.BeginReply
+	47,  // 103: dorisgo.fepb.Frontend.Commit:output_type -> dorisgo.fepb.CommitReply
+	58,  // 104: dorisgo.fepb.Frontend.Abort:output_type -> dorisgo.fepb.AbortReply
+	60,  // 105: dorisgo.fepb.Frontend.FinishTwoPhase:output_type -> dorisgo.fepb.FinishTwoPhaseReply
+	62,  // 106: dorisgo.fepb.Frontend.TakeOver:output_type -> dorisgo.fepb.TakeOverReply
+	64,  // 107: dorisgo.fepb.Frontend.Release:output_type -> dorisgo.fepb.ReleaseReply
+	67,  // 108: dorisgo.fepb.Frontend.Outcomes:output_type -> dorisgo.fepb.OutcomesReply
+	80,  // 109: dorisgo.fepb.Frontend.GonePartitions:output_type -> dorisgo.fepb.GonePartitionsReply
+	82,  // 110: dorisgo.fepb.Frontend.GroupTable:output_type -> dorisgo.fepb.GroupTableReply
+	84,  // 111: dorisgo.fepb.Frontend.GoneReplicas:output_type -> dorisgo.fepb.GoneReplicasReply
+	70,  // 112: dorisgo.fepb.Frontend.WatchCatalog:output_type -> dorisgo.fepb.CatalogEvent
+	76,  // 113: dorisgo.fepb.Frontend.Change:output_type -> dorisgo.fepb.ChangeReply
+	72,  // 114: dorisgo.fepb.Frontend.CatalogIndex:output_type -> dorisgo.fepb.CatalogIndexReply
+	40,  // 115: dorisgo.fepb.Frontend.AwaitEarlier:output_type -> dorisgo.fepb.AwaitEarlierReply
+	74,  // 116: dorisgo.fepb.Frontend.ReadIndex:output_type -> dorisgo.fepb.ReadIndexReply
+	7,   // 117: dorisgo.fepb.Frontend.AddPartitions:output_type -> dorisgo.fepb.AddPartitionsReply
+	10,  // 118: dorisgo.fepb.Frontend.EnsureTable:output_type -> dorisgo.fepb.EnsureTableReply
+	5,   // 119: dorisgo.fepb.Frontend.TakeIDs:output_type -> dorisgo.fepb.TakeIDsReply
+	50,  // 120: dorisgo.fepb.Frontend.CheckToken:output_type -> dorisgo.fepb.CheckTokenReply
+	56,  // 121: dorisgo.fepb.Frontend.ReportLogin:output_type -> dorisgo.fepb.ReportLoginReply
+	54,  // 122: dorisgo.fepb.Frontend.MayStop:output_type -> dorisgo.fepb.MayStopReply
+	52,  // 123: dorisgo.fepb.Frontend.Replaceable:output_type -> dorisgo.fepb.ReplaceableReply
+	78,  // 124: dorisgo.fepb.Frontend.StateHash:output_type -> dorisgo.fepb.StateHashReply
+	86,  // 125: dorisgo.fepb.Frontend.WatchHints:output_type -> dorisgo.fepb.Hints
+	88,  // 126: dorisgo.fepb.Frontend.Show:output_type -> dorisgo.fepb.ShowReply
+	91,  // 127: dorisgo.fepb.Frontend.Processes:output_type -> dorisgo.fepb.ProcessesReply
+	97,  // 128: dorisgo.fepb.Frontend.Kill:output_type -> dorisgo.fepb.KillReply
+	94,  // 129: dorisgo.fepb.Frontend.SlowQueries:output_type -> dorisgo.fepb.SlowQueriesReply
+	100, // 130: dorisgo.fepb.Frontend.Redirect:output_type -> dorisgo.fepb.RedirectReply
+	12,  // 131: dorisgo.fepb.Membership.Status:output_type -> dorisgo.fepb.StatusReply
+	16,  // 132: dorisgo.fepb.Membership.Promise:output_type -> dorisgo.fepb.PromiseReply
+	18,  // 133: dorisgo.fepb.Membership.Join:output_type -> dorisgo.fepb.JoinReply
+	101, // [101:134] is the sub-list for method output_type
+	68,  // [68:101] is the sub-list for method input_type
+	68,  // [68:68] is the sub-list for extension type_name
+	68,  // [68:68] is the sub-list for extension extendee
+	0,   // [0:68] is the sub-list for field type_name
 }
 
 func init() { file_fepb_fe_proto_init() }
@@ -8709,7 +8815,7 @@ func file_fepb_fe_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fepb_fe_proto_rawDesc), len(file_fepb_fe_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   112,
+			NumMessages:   113,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -5985,8 +5985,10 @@ type CommitTxn struct {
 	// From feature level 7 on.
 	Partial bool `protobuf:"varint,17,opt,name=partial,proto3" json:"partial,omitempty"`
 	// From feature level 8 on.
-	Derived       []byte `protobuf:"bytes,18,opt,name=derived,proto3" json:"derived,omitempty"`
-	LogsFull      bool   `protobuf:"varint,19,opt,name=logs_full,json=logsFull,proto3" json:"logs_full,omitempty"`
+	Derived       []byte      `protobuf:"bytes,18,opt,name=derived,proto3" json:"derived,omitempty"`
+	LogsFull      bool        `protobuf:"varint,19,opt,name=logs_full,json=logsFull,proto3" json:"logs_full,omitempty"`
+	RemovalStamp  int64       `protobuf:"varint,20,opt,name=removal_stamp,json=removalStamp,proto3" json:"removal_stamp,omitempty"`
+	Deletions     []*Deletion `protobuf:"bytes,21,rep,name=deletions,proto3" json:"deletions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6182,6 +6184,72 @@ func (x *CommitTxn) GetLogsFull() bool {
 	return false
 }
 
+func (x *CommitTxn) GetRemovalStamp() int64 {
+	if x != nil {
+		return x.RemovalStamp
+	}
+	return 0
+}
+
+func (x *CommitTxn) GetDeletions() []*Deletion {
+	if x != nil {
+		return x.Deletions
+	}
+	return nil
+}
+
+type Deletion struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TableId       int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
+	Predicate     []byte                 `protobuf:"bytes,2,opt,name=predicate,proto3" json:"predicate,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Deletion) Reset() {
+	*x = Deletion{}
+	mi := &file_metapb_command_proto_msgTypes[69]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Deletion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Deletion) ProtoMessage() {}
+
+func (x *Deletion) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[69]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Deletion.ProtoReflect.Descriptor instead.
+func (*Deletion) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{69}
+}
+
+func (x *Deletion) GetTableId() int64 {
+	if x != nil {
+		return x.TableId
+	}
+	return 0
+}
+
+func (x *Deletion) GetPredicate() []byte {
+	if x != nil {
+		return x.Predicate
+	}
+	return nil
+}
+
 // txn.Draft.
 type Draft struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -6203,7 +6271,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6215,7 +6283,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6228,7 +6296,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{69}
+	return file_metapb_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Draft) GetId() int64 {
@@ -6312,7 +6380,7 @@ type Naming struct {
 
 func (x *Naming) Reset() {
 	*x = Naming{}
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6324,7 +6392,7 @@ func (x *Naming) String() string {
 func (*Naming) ProtoMessage() {}
 
 func (x *Naming) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6337,7 +6405,7 @@ func (x *Naming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Naming.ProtoReflect.Descriptor instead.
 func (*Naming) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{70}
+	return file_metapb_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Naming) GetRequestId() []byte {
@@ -6373,7 +6441,7 @@ type FinishTwoPhase struct {
 
 func (x *FinishTwoPhase) Reset() {
 	*x = FinishTwoPhase{}
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6385,7 +6453,7 @@ func (x *FinishTwoPhase) String() string {
 func (*FinishTwoPhase) ProtoMessage() {}
 
 func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6398,7 +6466,7 @@ func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhase.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{71}
+	return file_metapb_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *FinishTwoPhase) GetDbId() int64 {
@@ -6441,7 +6509,7 @@ type AbortTxn struct {
 
 func (x *AbortTxn) Reset() {
 	*x = AbortTxn{}
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6453,7 +6521,7 @@ func (x *AbortTxn) String() string {
 func (*AbortTxn) ProtoMessage() {}
 
 func (x *AbortTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6466,7 +6534,7 @@ func (x *AbortTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortTxn.ProtoReflect.Descriptor instead.
 func (*AbortTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{72}
+	return file_metapb_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *AbortTxn) GetTxnId() int64 {
@@ -6511,7 +6579,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6523,7 +6591,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6536,7 +6604,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{73}
+	return file_metapb_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *TakeOver) GetTxnId() int64 {
@@ -6587,7 +6655,7 @@ type BuryGroup struct {
 
 func (x *BuryGroup) Reset() {
 	*x = BuryGroup{}
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6599,7 +6667,7 @@ func (x *BuryGroup) String() string {
 func (*BuryGroup) ProtoMessage() {}
 
 func (x *BuryGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6612,7 +6680,7 @@ func (x *BuryGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuryGroup.ProtoReflect.Descriptor instead.
 func (*BuryGroup) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{74}
+	return file_metapb_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *BuryGroup) GetDbId() int64 {
@@ -6660,7 +6728,7 @@ type PublishDone struct {
 
 func (x *PublishDone) Reset() {
 	*x = PublishDone{}
-	mi := &file_metapb_command_proto_msgTypes[75]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6672,7 +6740,7 @@ func (x *PublishDone) String() string {
 func (*PublishDone) ProtoMessage() {}
 
 func (x *PublishDone) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[75]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6685,7 +6753,7 @@ func (x *PublishDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishDone.ProtoReflect.Descriptor instead.
 func (*PublishDone) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{75}
+	return file_metapb_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *PublishDone) GetTxnId() int64 {
@@ -6713,7 +6781,7 @@ type ReleaseGroups struct {
 
 func (x *ReleaseGroups) Reset() {
 	*x = ReleaseGroups{}
-	mi := &file_metapb_command_proto_msgTypes[76]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6725,7 +6793,7 @@ func (x *ReleaseGroups) String() string {
 func (*ReleaseGroups) ProtoMessage() {}
 
 func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[76]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6738,7 +6806,7 @@ func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseGroups.ProtoReflect.Descriptor instead.
 func (*ReleaseGroups) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{76}
+	return file_metapb_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ReleaseGroups) GetBackendId() int64 {
@@ -6771,7 +6839,7 @@ type ReleaseLost struct {
 
 func (x *ReleaseLost) Reset() {
 	*x = ReleaseLost{}
-	mi := &file_metapb_command_proto_msgTypes[77]
+	mi := &file_metapb_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6783,7 +6851,7 @@ func (x *ReleaseLost) String() string {
 func (*ReleaseLost) ProtoMessage() {}
 
 func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[77]
+	mi := &file_metapb_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6796,7 +6864,7 @@ func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLost.ProtoReflect.Descriptor instead.
 func (*ReleaseLost) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{77}
+	return file_metapb_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ReleaseLost) GetTxnId() int64 {
@@ -6816,7 +6884,7 @@ type DurableVersion struct {
 
 func (x *DurableVersion) Reset() {
 	*x = DurableVersion{}
-	mi := &file_metapb_command_proto_msgTypes[78]
+	mi := &file_metapb_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6828,7 +6896,7 @@ func (x *DurableVersion) String() string {
 func (*DurableVersion) ProtoMessage() {}
 
 func (x *DurableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[78]
+	mi := &file_metapb_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6841,7 +6909,7 @@ func (x *DurableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DurableVersion.ProtoReflect.Descriptor instead.
 func (*DurableVersion) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{78}
+	return file_metapb_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *DurableVersion) GetPartitionId() int64 {
@@ -6870,7 +6938,7 @@ type ReportDurable struct {
 
 func (x *ReportDurable) Reset() {
 	*x = ReportDurable{}
-	mi := &file_metapb_command_proto_msgTypes[79]
+	mi := &file_metapb_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6882,7 +6950,7 @@ func (x *ReportDurable) String() string {
 func (*ReportDurable) ProtoMessage() {}
 
 func (x *ReportDurable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[79]
+	mi := &file_metapb_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6895,7 +6963,7 @@ func (x *ReportDurable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDurable.ProtoReflect.Descriptor instead.
 func (*ReportDurable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{79}
+	return file_metapb_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ReportDurable) GetBackendId() int64 {
@@ -6942,7 +7010,7 @@ type ReportReplica struct {
 
 func (x *ReportReplica) Reset() {
 	*x = ReportReplica{}
-	mi := &file_metapb_command_proto_msgTypes[80]
+	mi := &file_metapb_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6954,7 +7022,7 @@ func (x *ReportReplica) String() string {
 func (*ReportReplica) ProtoMessage() {}
 
 func (x *ReportReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[80]
+	mi := &file_metapb_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6967,7 +7035,7 @@ func (x *ReportReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReplica.ProtoReflect.Descriptor instead.
 func (*ReportReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{80}
+	return file_metapb_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ReportReplica) GetEvent() uint32 {
@@ -7036,7 +7104,7 @@ type AddReplica struct {
 
 func (x *AddReplica) Reset() {
 	*x = AddReplica{}
-	mi := &file_metapb_command_proto_msgTypes[81]
+	mi := &file_metapb_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7048,7 +7116,7 @@ func (x *AddReplica) String() string {
 func (*AddReplica) ProtoMessage() {}
 
 func (x *AddReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[81]
+	mi := &file_metapb_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7061,7 +7129,7 @@ func (x *AddReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplica.ProtoReflect.Descriptor instead.
 func (*AddReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{81}
+	return file_metapb_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *AddReplica) GetTabletId() int64 {
@@ -7088,7 +7156,7 @@ type DropReplica struct {
 
 func (x *DropReplica) Reset() {
 	*x = DropReplica{}
-	mi := &file_metapb_command_proto_msgTypes[82]
+	mi := &file_metapb_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7100,7 +7168,7 @@ func (x *DropReplica) String() string {
 func (*DropReplica) ProtoMessage() {}
 
 func (x *DropReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[82]
+	mi := &file_metapb_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7113,7 +7181,7 @@ func (x *DropReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropReplica.ProtoReflect.Descriptor instead.
 func (*DropReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{82}
+	return file_metapb_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *DropReplica) GetTabletId() int64 {
@@ -7142,7 +7210,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_metapb_command_proto_msgTypes[83]
+	mi := &file_metapb_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7154,7 +7222,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[83]
+	mi := &file_metapb_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7167,7 +7235,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{83}
+	return file_metapb_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Tick) GetDeltaMs() int64 {
@@ -7201,7 +7269,7 @@ type CleanLabel struct {
 
 func (x *CleanLabel) Reset() {
 	*x = CleanLabel{}
-	mi := &file_metapb_command_proto_msgTypes[84]
+	mi := &file_metapb_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7213,7 +7281,7 @@ func (x *CleanLabel) String() string {
 func (*CleanLabel) ProtoMessage() {}
 
 func (x *CleanLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[84]
+	mi := &file_metapb_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7226,7 +7294,7 @@ func (x *CleanLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CleanLabel.ProtoReflect.Descriptor instead.
 func (*CleanLabel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{84}
+	return file_metapb_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *CleanLabel) GetDbId() int64 {
@@ -7259,7 +7327,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_metapb_command_proto_msgTypes[85]
+	mi := &file_metapb_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7271,7 +7339,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[85]
+	mi := &file_metapb_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7284,7 +7352,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{85}
+	return file_metapb_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -7811,7 +7879,7 @@ const file_metapb_command_proto_rawDesc = "" +
 	" \x01(\tR\vcoordinator\x12'\n" +
 	"\x04uses\x18( \x03(\v2\x13.dorisgo.metapb.UseR\x04uses\x12\x18\n" +
 	"\abarrier\x18) \x01(\x03R\abarrier\x12-\n" +
-	"\x12witness_boot_epoch\x18\xa0\x01 \x01(\x04R\x10witnessBootEpoch\"\xa6\x06\n" +
+	"\x12witness_boot_epoch\x18\xa0\x01 \x01(\x04R\x10witnessBootEpoch\"\x83\a\n" +
 	"\tCommitTxn\x12\x15\n" +
 	"\x06txn_id\x18\x01 \x01(\x03R\x05txnId\x12+\n" +
 	"\x05owner\x18\x02 \x01(\v2\x15.dorisgo.metapb.OwnerR\x05owner\x12?\n" +
@@ -7840,7 +7908,12 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x05draft\x18\x10 \x01(\v2\x15.dorisgo.metapb.DraftR\x05draft\x12\x18\n" +
 	"\apartial\x18\x11 \x01(\bR\apartial\x12\x18\n" +
 	"\aderived\x18\x12 \x01(\fR\aderived\x12\x1b\n" +
-	"\tlogs_full\x18\x13 \x01(\bR\blogsFull\"\xa2\x02\n" +
+	"\tlogs_full\x18\x13 \x01(\bR\blogsFull\x12#\n" +
+	"\rremoval_stamp\x18\x14 \x01(\x03R\fremovalStamp\x126\n" +
+	"\tdeletions\x18\x15 \x03(\v2\x18.dorisgo.metapb.DeletionR\tdeletions\"C\n" +
+	"\bDeletion\x12\x19\n" +
+	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x1c\n" +
+	"\tpredicate\x18\x02 \x01(\fR\tpredicate\"\xa2\x02\n" +
 	"\x05Draft\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x19\n" +
 	"\bmade_fsm\x18\x02 \x01(\x03R\amadeFsm\x12\x19\n" +
@@ -7960,7 +8033,7 @@ func file_metapb_command_proto_rawDescGZIP() []byte {
 	return file_metapb_command_proto_rawDescData
 }
 
-var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 90)
+var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
 var file_metapb_command_proto_goTypes = []any{
 	(*Command)(nil),             // 0: dorisgo.metapb.Command
 	(*Request)(nil),             // 1: dorisgo.metapb.Request
@@ -8031,66 +8104,67 @@ var file_metapb_command_proto_goTypes = []any{
 	(*CompareState)(nil),        // 66: dorisgo.metapb.CompareState
 	(*BeginTxn)(nil),            // 67: dorisgo.metapb.BeginTxn
 	(*CommitTxn)(nil),           // 68: dorisgo.metapb.CommitTxn
-	(*Draft)(nil),               // 69: dorisgo.metapb.Draft
-	(*Naming)(nil),              // 70: dorisgo.metapb.Naming
-	(*FinishTwoPhase)(nil),      // 71: dorisgo.metapb.FinishTwoPhase
-	(*AbortTxn)(nil),            // 72: dorisgo.metapb.AbortTxn
-	(*TakeOver)(nil),            // 73: dorisgo.metapb.TakeOver
-	(*BuryGroup)(nil),           // 74: dorisgo.metapb.BuryGroup
-	(*PublishDone)(nil),         // 75: dorisgo.metapb.PublishDone
-	(*ReleaseGroups)(nil),       // 76: dorisgo.metapb.ReleaseGroups
-	(*ReleaseLost)(nil),         // 77: dorisgo.metapb.ReleaseLost
-	(*DurableVersion)(nil),      // 78: dorisgo.metapb.DurableVersion
-	(*ReportDurable)(nil),       // 79: dorisgo.metapb.ReportDurable
-	(*ReportReplica)(nil),       // 80: dorisgo.metapb.ReportReplica
-	(*AddReplica)(nil),          // 81: dorisgo.metapb.AddReplica
-	(*DropReplica)(nil),         // 82: dorisgo.metapb.DropReplica
-	(*Tick)(nil),                // 83: dorisgo.metapb.Tick
-	(*CleanLabel)(nil),          // 84: dorisgo.metapb.CleanLabel
-	(*Result)(nil),              // 85: dorisgo.metapb.Result
-	nil,                         // 86: dorisgo.metapb.InitCluster.ConfigEntry
-	nil,                         // 87: dorisgo.metapb.RecordSizes.CountedEntry
-	nil,                         // 88: dorisgo.metapb.RecordSizes.RefilledEntry
-	nil,                         // 89: dorisgo.metapb.CommitHistory.VersionsEntry
-	(*Repository)(nil),          // 90: dorisgo.metapb.Repository
-	(*DropRepository)(nil),      // 91: dorisgo.metapb.DropRepository
-	(*BackupJob)(nil),           // 92: dorisgo.metapb.BackupJob
-	(*EndBackupJob)(nil),        // 93: dorisgo.metapb.EndBackupJob
-	(*StageRestore)(nil),        // 94: dorisgo.metapb.StageRestore
-	(*CommitRestore)(nil),       // 95: dorisgo.metapb.CommitRestore
-	(*PutRoutineLoad)(nil),      // 96: dorisgo.metapb.PutRoutineLoad
-	(*SetRoutineState)(nil),     // 97: dorisgo.metapb.SetRoutineState
-	(*PutResource)(nil),         // 98: dorisgo.metapb.PutResource
-	(*DropResource)(nil),        // 99: dorisgo.metapb.DropResource
-	(*PutStoragePolicy)(nil),    // 100: dorisgo.metapb.PutStoragePolicy
-	(*DropStoragePolicy)(nil),   // 101: dorisgo.metapb.DropStoragePolicy
-	(*SetDatabasePolicy)(nil),   // 102: dorisgo.metapb.SetDatabasePolicy
-	(*MarkErased)(nil),          // 103: dorisgo.metapb.MarkErased
-	(*SetPartitionPolicy)(nil),  // 104: dorisgo.metapb.SetPartitionPolicy
-	(*ForgetErased)(nil),        // 105: dorisgo.metapb.ForgetErased
-	(*RenewFolderToken)(nil),    // 106: dorisgo.metapb.RenewFolderToken
-	(*MarkFolderShared)(nil),    // 107: dorisgo.metapb.MarkFolderShared
-	(*ClaimFolder)(nil),         // 108: dorisgo.metapb.ClaimFolder
-	(*SetDirectory)(nil),        // 109: dorisgo.metapb.SetDirectory
-	(*Table)(nil),               // 110: dorisgo.metapb.Table
-	(*History)(nil),             // 111: dorisgo.metapb.History
-	(*Partition)(nil),           // 112: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 113: dorisgo.metapb.Properties
-	(*Reading)(nil),             // 114: dorisgo.metapb.Reading
-	(*Claim)(nil),               // 115: dorisgo.metapb.Claim
-	(*Index)(nil),               // 116: dorisgo.metapb.Index
-	(*User)(nil),                // 117: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 118: dorisgo.metapb.BackendDir
-	(*Site)(nil),                // 119: dorisgo.metapb.Site
-	(*Tag)(nil),                 // 120: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 121: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 122: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 123: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 124: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 125: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 126: dorisgo.metapb.Base
-	(*Progress)(nil),            // 127: dorisgo.metapb.Progress
-	(*Txn)(nil),                 // 128: dorisgo.metapb.Txn
+	(*Deletion)(nil),            // 69: dorisgo.metapb.Deletion
+	(*Draft)(nil),               // 70: dorisgo.metapb.Draft
+	(*Naming)(nil),              // 71: dorisgo.metapb.Naming
+	(*FinishTwoPhase)(nil),      // 72: dorisgo.metapb.FinishTwoPhase
+	(*AbortTxn)(nil),            // 73: dorisgo.metapb.AbortTxn
+	(*TakeOver)(nil),            // 74: dorisgo.metapb.TakeOver
+	(*BuryGroup)(nil),           // 75: dorisgo.metapb.BuryGroup
+	(*PublishDone)(nil),         // 76: dorisgo.metapb.PublishDone
+	(*ReleaseGroups)(nil),       // 77: dorisgo.metapb.ReleaseGroups
+	(*ReleaseLost)(nil),         // 78: dorisgo.metapb.ReleaseLost
+	(*DurableVersion)(nil),      // 79: dorisgo.metapb.DurableVersion
+	(*ReportDurable)(nil),       // 80: dorisgo.metapb.ReportDurable
+	(*ReportReplica)(nil),       // 81: dorisgo.metapb.ReportReplica
+	(*AddReplica)(nil),          // 82: dorisgo.metapb.AddReplica
+	(*DropReplica)(nil),         // 83: dorisgo.metapb.DropReplica
+	(*Tick)(nil),                // 84: dorisgo.metapb.Tick
+	(*CleanLabel)(nil),          // 85: dorisgo.metapb.CleanLabel
+	(*Result)(nil),              // 86: dorisgo.metapb.Result
+	nil,                         // 87: dorisgo.metapb.InitCluster.ConfigEntry
+	nil,                         // 88: dorisgo.metapb.RecordSizes.CountedEntry
+	nil,                         // 89: dorisgo.metapb.RecordSizes.RefilledEntry
+	nil,                         // 90: dorisgo.metapb.CommitHistory.VersionsEntry
+	(*Repository)(nil),          // 91: dorisgo.metapb.Repository
+	(*DropRepository)(nil),      // 92: dorisgo.metapb.DropRepository
+	(*BackupJob)(nil),           // 93: dorisgo.metapb.BackupJob
+	(*EndBackupJob)(nil),        // 94: dorisgo.metapb.EndBackupJob
+	(*StageRestore)(nil),        // 95: dorisgo.metapb.StageRestore
+	(*CommitRestore)(nil),       // 96: dorisgo.metapb.CommitRestore
+	(*PutRoutineLoad)(nil),      // 97: dorisgo.metapb.PutRoutineLoad
+	(*SetRoutineState)(nil),     // 98: dorisgo.metapb.SetRoutineState
+	(*PutResource)(nil),         // 99: dorisgo.metapb.PutResource
+	(*DropResource)(nil),        // 100: dorisgo.metapb.DropResource
+	(*PutStoragePolicy)(nil),    // 101: dorisgo.metapb.PutStoragePolicy
+	(*DropStoragePolicy)(nil),   // 102: dorisgo.metapb.DropStoragePolicy
+	(*SetDatabasePolicy)(nil),   // 103: dorisgo.metapb.SetDatabasePolicy
+	(*MarkErased)(nil),          // 104: dorisgo.metapb.MarkErased
+	(*SetPartitionPolicy)(nil),  // 105: dorisgo.metapb.SetPartitionPolicy
+	(*ForgetErased)(nil),        // 106: dorisgo.metapb.ForgetErased
+	(*RenewFolderToken)(nil),    // 107: dorisgo.metapb.RenewFolderToken
+	(*MarkFolderShared)(nil),    // 108: dorisgo.metapb.MarkFolderShared
+	(*ClaimFolder)(nil),         // 109: dorisgo.metapb.ClaimFolder
+	(*SetDirectory)(nil),        // 110: dorisgo.metapb.SetDirectory
+	(*Table)(nil),               // 111: dorisgo.metapb.Table
+	(*History)(nil),             // 112: dorisgo.metapb.History
+	(*Partition)(nil),           // 113: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 114: dorisgo.metapb.Properties
+	(*Reading)(nil),             // 115: dorisgo.metapb.Reading
+	(*Claim)(nil),               // 116: dorisgo.metapb.Claim
+	(*Index)(nil),               // 117: dorisgo.metapb.Index
+	(*User)(nil),                // 118: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 119: dorisgo.metapb.BackendDir
+	(*Site)(nil),                // 120: dorisgo.metapb.Site
+	(*Tag)(nil),                 // 121: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 122: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 123: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 124: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 125: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 126: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 127: dorisgo.metapb.Base
+	(*Progress)(nil),            // 128: dorisgo.metapb.Progress
+	(*Txn)(nil),                 // 129: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,   // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -8127,20 +8201,20 @@ var file_metapb_command_proto_depIdxs = []int32{
 	65,  // 31: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
 	67,  // 32: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
 	68,  // 33: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
-	71,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
-	72,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
-	73,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
-	74,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
-	75,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
-	76,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
-	77,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
-	79,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
-	80,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
-	83,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
-	84,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
+	72,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
+	73,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
+	74,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
+	75,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
+	76,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
+	77,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
+	78,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
+	80,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
+	81,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
+	84,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
+	85,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
 	58,  // 45: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
-	81,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
-	82,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
+	82,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
+	83,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
 	51,  // 48: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
 	52,  // 49: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
 	53,  // 50: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
@@ -8162,14 +8236,14 @@ var file_metapb_command_proto_depIdxs = []int32{
 	37,  // 66: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
 	38,  // 67: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
 	40,  // 68: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
-	90,  // 69: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
-	91,  // 70: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
-	92,  // 71: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
-	93,  // 72: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
-	94,  // 73: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
-	95,  // 74: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
-	96,  // 75: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
-	97,  // 76: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
+	91,  // 69: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
+	92,  // 70: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
+	93,  // 71: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
+	94,  // 72: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
+	95,  // 73: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
+	96,  // 74: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
+	97,  // 75: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
+	98,  // 76: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
 	35,  // 77: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
 	56,  // 78: dorisgo.metapb.Command.set_site:type_name -> dorisgo.metapb.SetSite
 	33,  // 79: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
@@ -8178,60 +8252,61 @@ var file_metapb_command_proto_depIdxs = []int32{
 	6,   // 82: dorisgo.metapb.Command.mark_full:type_name -> dorisgo.metapb.MarkFull
 	7,   // 83: dorisgo.metapb.Command.mark_held_back:type_name -> dorisgo.metapb.MarkHeldBack
 	8,   // 84: dorisgo.metapb.Command.record_sizes:type_name -> dorisgo.metapb.RecordSizes
-	98,  // 85: dorisgo.metapb.Command.put_resource:type_name -> dorisgo.metapb.PutResource
-	99,  // 86: dorisgo.metapb.Command.drop_resource:type_name -> dorisgo.metapb.DropResource
-	100, // 87: dorisgo.metapb.Command.put_storage_policy:type_name -> dorisgo.metapb.PutStoragePolicy
-	101, // 88: dorisgo.metapb.Command.drop_storage_policy:type_name -> dorisgo.metapb.DropStoragePolicy
-	102, // 89: dorisgo.metapb.Command.set_database_policy:type_name -> dorisgo.metapb.SetDatabasePolicy
-	103, // 90: dorisgo.metapb.Command.mark_erased:type_name -> dorisgo.metapb.MarkErased
-	104, // 91: dorisgo.metapb.Command.set_partition_policy:type_name -> dorisgo.metapb.SetPartitionPolicy
-	105, // 92: dorisgo.metapb.Command.forget_erased:type_name -> dorisgo.metapb.ForgetErased
-	106, // 93: dorisgo.metapb.Command.renew_folder_token:type_name -> dorisgo.metapb.RenewFolderToken
-	107, // 94: dorisgo.metapb.Command.mark_folder_shared:type_name -> dorisgo.metapb.MarkFolderShared
-	108, // 95: dorisgo.metapb.Command.claim_folder:type_name -> dorisgo.metapb.ClaimFolder
-	109, // 96: dorisgo.metapb.Command.set_directory:type_name -> dorisgo.metapb.SetDirectory
-	86,  // 97: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	87,  // 98: dorisgo.metapb.RecordSizes.counted:type_name -> dorisgo.metapb.RecordSizes.CountedEntry
-	88,  // 99: dorisgo.metapb.RecordSizes.refilled:type_name -> dorisgo.metapb.RecordSizes.RefilledEntry
-	110, // 100: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	110, // 101: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	111, // 102: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
-	89,  // 103: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
-	112, // 104: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	113, // 105: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	110, // 106: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	112, // 107: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
-	112, // 108: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
-	114, // 109: dorisgo.metapb.StageOverwrite.read:type_name -> dorisgo.metapb.Reading
+	99,  // 85: dorisgo.metapb.Command.put_resource:type_name -> dorisgo.metapb.PutResource
+	100, // 86: dorisgo.metapb.Command.drop_resource:type_name -> dorisgo.metapb.DropResource
+	101, // 87: dorisgo.metapb.Command.put_storage_policy:type_name -> dorisgo.metapb.PutStoragePolicy
+	102, // 88: dorisgo.metapb.Command.drop_storage_policy:type_name -> dorisgo.metapb.DropStoragePolicy
+	103, // 89: dorisgo.metapb.Command.set_database_policy:type_name -> dorisgo.metapb.SetDatabasePolicy
+	104, // 90: dorisgo.metapb.Command.mark_erased:type_name -> dorisgo.metapb.MarkErased
+	105, // 91: dorisgo.metapb.Command.set_partition_policy:type_name -> dorisgo.metapb.SetPartitionPolicy
+	106, // 92: dorisgo.metapb.Command.forget_erased:type_name -> dorisgo.metapb.ForgetErased
+	107, // 93: dorisgo.metapb.Command.renew_folder_token:type_name -> dorisgo.metapb.RenewFolderToken
+	108, // 94: dorisgo.metapb.Command.mark_folder_shared:type_name -> dorisgo.metapb.MarkFolderShared
+	109, // 95: dorisgo.metapb.Command.claim_folder:type_name -> dorisgo.metapb.ClaimFolder
+	110, // 96: dorisgo.metapb.Command.set_directory:type_name -> dorisgo.metapb.SetDirectory
+	87,  // 97: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	88,  // 98: dorisgo.metapb.RecordSizes.counted:type_name -> dorisgo.metapb.RecordSizes.CountedEntry
+	89,  // 99: dorisgo.metapb.RecordSizes.refilled:type_name -> dorisgo.metapb.RecordSizes.RefilledEntry
+	111, // 100: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	111, // 101: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	112, // 102: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
+	90,  // 103: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
+	113, // 104: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	114, // 105: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	111, // 106: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	113, // 107: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	113, // 108: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
+	115, // 109: dorisgo.metapb.StageOverwrite.read:type_name -> dorisgo.metapb.Reading
 	32,  // 110: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
-	115, // 111: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
-	116, // 112: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
+	116, // 111: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
+	117, // 112: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
 	39,  // 113: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	117, // 114: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	118, // 114: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
 	47,  // 115: dorisgo.metapb.AlterUser.options:type_name -> dorisgo.metapb.UserOption
-	118, // 116: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	78,  // 117: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	119, // 118: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
-	120, // 119: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	121, // 120: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	119, // 116: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	79,  // 117: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	120, // 118: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
+	121, // 119: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	122, // 120: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
 	63,  // 121: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	122, // 122: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	123, // 123: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	124, // 124: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	122, // 125: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	125, // 126: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	126, // 127: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	70,  // 128: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
-	127, // 129: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
-	69,  // 130: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
-	122, // 131: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	78,  // 132: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	128, // 133: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	134, // [134:134] is the sub-list for method output_type
-	134, // [134:134] is the sub-list for method input_type
-	134, // [134:134] is the sub-list for extension type_name
-	134, // [134:134] is the sub-list for extension extendee
-	0,   // [0:134] is the sub-list for field type_name
+	123, // 122: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	124, // 123: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	125, // 124: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	123, // 125: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	126, // 126: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	127, // 127: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	71,  // 128: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
+	128, // 129: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
+	70,  // 130: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
+	69,  // 131: dorisgo.metapb.CommitTxn.deletions:type_name -> dorisgo.metapb.Deletion
+	123, // 132: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	79,  // 133: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	129, // 134: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	135, // [135:135] is the sub-list for method output_type
+	135, // [135:135] is the sub-list for method input_type
+	135, // [135:135] is the sub-list for extension type_name
+	135, // [135:135] is the sub-list for extension extendee
+	0,   // [0:135] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -8348,7 +8423,7 @@ func file_metapb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_command_proto_rawDesc), len(file_metapb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   90,
+			NumMessages:   91,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1418,8 +1418,10 @@ type HeldTokens struct {
 	// 12 bytes each.
 	Tokens []byte `protobuf:"bytes,7,opt,name=tokens,proto3" json:"tokens,omitempty"`
 	// From feature level 8 on.
-	Kind          uint32 `protobuf:"varint,8,opt,name=kind,proto3" json:"kind,omitempty"`
-	DbId          int64  `protobuf:"varint,9,opt,name=db_id,json=dbId,proto3" json:"db_id,omitempty"`
+	Kind          uint32   `protobuf:"varint,8,opt,name=kind,proto3" json:"kind,omitempty"`
+	DbId          int64    `protobuf:"varint,9,opt,name=db_id,json=dbId,proto3" json:"db_id,omitempty"`
+	Stamp         int64    `protobuf:"varint,10,opt,name=stamp,proto3" json:"stamp,omitempty"`
+	Removal       *Removal `protobuf:"bytes,11,opt,name=removal,proto3" json:"removal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1517,6 +1519,89 @@ func (x *HeldTokens) GetDbId() int64 {
 	return 0
 }
 
+func (x *HeldTokens) GetStamp() int64 {
+	if x != nil {
+		return x.Stamp
+	}
+	return 0
+}
+
+func (x *HeldTokens) GetRemoval() *Removal {
+	if x != nil {
+		return x.Removal
+	}
+	return nil
+}
+
+// txn.Removal.
+type Removal struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stamp         int64                  `protobuf:"varint,1,opt,name=stamp,proto3" json:"stamp,omitempty"`
+	Epoch         uint64                 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Spans         []*Span                `protobuf:"bytes,3,rep,name=spans,proto3" json:"spans,omitempty"`
+	Predicates    [][]byte               `protobuf:"bytes,4,rep,name=predicates,proto3" json:"predicates,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Removal) Reset() {
+	*x = Removal{}
+	mi := &file_metapb_snapshot_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Removal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Removal) ProtoMessage() {}
+
+func (x *Removal) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_snapshot_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Removal.ProtoReflect.Descriptor instead.
+func (*Removal) Descriptor() ([]byte, []int) {
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *Removal) GetStamp() int64 {
+	if x != nil {
+		return x.Stamp
+	}
+	return 0
+}
+
+func (x *Removal) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *Removal) GetSpans() []*Span {
+	if x != nil {
+		return x.Spans
+	}
+	return nil
+}
+
+func (x *Removal) GetPredicates() [][]byte {
+	if x != nil {
+		return x.Predicates
+	}
+	return nil
+}
+
 // SnapshotEnd is the last record.
 type SnapshotEnd struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1527,7 +1612,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_metapb_snapshot_proto_msgTypes[14]
+	mi := &file_metapb_snapshot_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1539,7 +1624,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_snapshot_proto_msgTypes[14]
+	mi := &file_metapb_snapshot_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1552,7 +1637,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_metapb_snapshot_proto_rawDescGZIP(), []int{14}
+	return file_metapb_snapshot_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -1677,7 +1762,7 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\ttablet_id\x18\x01 \x01(\x03R\btabletId\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x02 \x01(\x03R\tbackendId\x12\x1a\n" +
-	"\bversions\x18\x03 \x03(\x03R\bversions\"\xf2\x01\n" +
+	"\bversions\x18\x03 \x03(\x03R\bversions\"\xbb\x02\n" +
 	"\n" +
 	"HeldTokens\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x15\n" +
@@ -1690,7 +1775,17 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"commit_fsm\x18\x06 \x01(\x03R\tcommitFsm\x12\x16\n" +
 	"\x06tokens\x18\a \x01(\fR\x06tokens\x12\x12\n" +
 	"\x04kind\x18\b \x01(\rR\x04kind\x12\x13\n" +
-	"\x05db_id\x18\t \x01(\x03R\x04dbId\"'\n" +
+	"\x05db_id\x18\t \x01(\x03R\x04dbId\x12\x14\n" +
+	"\x05stamp\x18\n" +
+	" \x01(\x03R\x05stamp\x121\n" +
+	"\aremoval\x18\v \x01(\v2\x17.dorisgo.metapb.RemovalR\aremoval\"\x81\x01\n" +
+	"\aRemoval\x12\x14\n" +
+	"\x05stamp\x18\x01 \x01(\x03R\x05stamp\x12\x14\n" +
+	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12*\n" +
+	"\x05spans\x18\x03 \x03(\v2\x14.dorisgo.metapb.SpanR\x05spans\x12\x1e\n" +
+	"\n" +
+	"predicates\x18\x04 \x03(\fR\n" +
+	"predicates\"'\n" +
 	"\vSnapshotEnd\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecordsB\x1bZ\x19dorisgo/rpc/metapb;metapbb\x06proto3"
 
@@ -1706,7 +1801,7 @@ func file_metapb_snapshot_proto_rawDescGZIP() []byte {
 	return file_metapb_snapshot_proto_rawDescData
 }
 
-var file_metapb_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_metapb_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_metapb_snapshot_proto_goTypes = []any{
 	(*SnapshotRecord)(nil),   // 0: dorisgo.metapb.SnapshotRecord
 	(*NamedLocks)(nil),       // 1: dorisgo.metapb.NamedLocks
@@ -1722,65 +1817,69 @@ var file_metapb_snapshot_proto_goTypes = []any{
 	(*DurableState)(nil),     // 11: dorisgo.metapb.DurableState
 	(*MissingState)(nil),     // 12: dorisgo.metapb.MissingState
 	(*HeldTokens)(nil),       // 13: dorisgo.metapb.HeldTokens
-	(*SnapshotEnd)(nil),      // 14: dorisgo.metapb.SnapshotEnd
-	(*Database)(nil),         // 15: dorisgo.metapb.Database
-	(*Table)(nil),            // 16: dorisgo.metapb.Table
-	(*RecycledTable)(nil),    // 17: dorisgo.metapb.RecycledTable
-	(*RecycledDatabase)(nil), // 18: dorisgo.metapb.RecycledDatabase
-	(*Backend)(nil),          // 19: dorisgo.metapb.Backend
-	(*Frontend)(nil),         // 20: dorisgo.metapb.Frontend
-	(*User)(nil),             // 21: dorisgo.metapb.User
-	(*Txn)(nil),              // 22: dorisgo.metapb.Txn
-	(*Role)(nil),             // 23: dorisgo.metapb.Role
-	(*Repository)(nil),       // 24: dorisgo.metapb.Repository
-	(*BackupJob)(nil),        // 25: dorisgo.metapb.BackupJob
-	(*RoutineLoad)(nil),      // 26: dorisgo.metapb.RoutineLoad
-	(*Resource)(nil),         // 27: dorisgo.metapb.Resource
-	(*StoragePolicy)(nil),    // 28: dorisgo.metapb.StoragePolicy
-	(*LockRequest)(nil),      // 29: dorisgo.metapb.LockRequest
-	(*Result)(nil),           // 30: dorisgo.metapb.Result
+	(*Removal)(nil),          // 14: dorisgo.metapb.Removal
+	(*SnapshotEnd)(nil),      // 15: dorisgo.metapb.SnapshotEnd
+	(*Database)(nil),         // 16: dorisgo.metapb.Database
+	(*Table)(nil),            // 17: dorisgo.metapb.Table
+	(*RecycledTable)(nil),    // 18: dorisgo.metapb.RecycledTable
+	(*RecycledDatabase)(nil), // 19: dorisgo.metapb.RecycledDatabase
+	(*Backend)(nil),          // 20: dorisgo.metapb.Backend
+	(*Frontend)(nil),         // 21: dorisgo.metapb.Frontend
+	(*User)(nil),             // 22: dorisgo.metapb.User
+	(*Txn)(nil),              // 23: dorisgo.metapb.Txn
+	(*Role)(nil),             // 24: dorisgo.metapb.Role
+	(*Repository)(nil),       // 25: dorisgo.metapb.Repository
+	(*BackupJob)(nil),        // 26: dorisgo.metapb.BackupJob
+	(*RoutineLoad)(nil),      // 27: dorisgo.metapb.RoutineLoad
+	(*Resource)(nil),         // 28: dorisgo.metapb.Resource
+	(*StoragePolicy)(nil),    // 29: dorisgo.metapb.StoragePolicy
+	(*LockRequest)(nil),      // 30: dorisgo.metapb.LockRequest
+	(*Result)(nil),           // 31: dorisgo.metapb.Result
+	(*Span)(nil),             // 32: dorisgo.metapb.Span
 }
 var file_metapb_snapshot_proto_depIdxs = []int32{
 	3,  // 0: dorisgo.metapb.SnapshotRecord.head:type_name -> dorisgo.metapb.SnapshotHead
-	15, // 1: dorisgo.metapb.SnapshotRecord.database:type_name -> dorisgo.metapb.Database
-	16, // 2: dorisgo.metapb.SnapshotRecord.table:type_name -> dorisgo.metapb.Table
-	17, // 3: dorisgo.metapb.SnapshotRecord.recycled:type_name -> dorisgo.metapb.RecycledTable
-	18, // 4: dorisgo.metapb.SnapshotRecord.recycled_database:type_name -> dorisgo.metapb.RecycledDatabase
-	19, // 5: dorisgo.metapb.SnapshotRecord.backend:type_name -> dorisgo.metapb.Backend
-	20, // 6: dorisgo.metapb.SnapshotRecord.frontend:type_name -> dorisgo.metapb.Frontend
-	21, // 7: dorisgo.metapb.SnapshotRecord.user:type_name -> dorisgo.metapb.User
+	16, // 1: dorisgo.metapb.SnapshotRecord.database:type_name -> dorisgo.metapb.Database
+	17, // 2: dorisgo.metapb.SnapshotRecord.table:type_name -> dorisgo.metapb.Table
+	18, // 3: dorisgo.metapb.SnapshotRecord.recycled:type_name -> dorisgo.metapb.RecycledTable
+	19, // 4: dorisgo.metapb.SnapshotRecord.recycled_database:type_name -> dorisgo.metapb.RecycledDatabase
+	20, // 5: dorisgo.metapb.SnapshotRecord.backend:type_name -> dorisgo.metapb.Backend
+	21, // 6: dorisgo.metapb.SnapshotRecord.frontend:type_name -> dorisgo.metapb.Frontend
+	22, // 7: dorisgo.metapb.SnapshotRecord.user:type_name -> dorisgo.metapb.User
 	6,  // 8: dorisgo.metapb.SnapshotRecord.global_var:type_name -> dorisgo.metapb.Setting
 	6,  // 9: dorisgo.metapb.SnapshotRecord.config:type_name -> dorisgo.metapb.Setting
 	7,  // 10: dorisgo.metapb.SnapshotRecord.answer:type_name -> dorisgo.metapb.Answer
-	22, // 11: dorisgo.metapb.SnapshotRecord.txn:type_name -> dorisgo.metapb.Txn
+	23, // 11: dorisgo.metapb.SnapshotRecord.txn:type_name -> dorisgo.metapb.Txn
 	9,  // 12: dorisgo.metapb.SnapshotRecord.finished:type_name -> dorisgo.metapb.FinishedTxn
 	10, // 13: dorisgo.metapb.SnapshotRecord.partition:type_name -> dorisgo.metapb.PartitionState
-	14, // 14: dorisgo.metapb.SnapshotRecord.end:type_name -> dorisgo.metapb.SnapshotEnd
+	15, // 14: dorisgo.metapb.SnapshotRecord.end:type_name -> dorisgo.metapb.SnapshotEnd
 	8,  // 15: dorisgo.metapb.SnapshotRecord.requests:type_name -> dorisgo.metapb.Requests
-	23, // 16: dorisgo.metapb.SnapshotRecord.role:type_name -> dorisgo.metapb.Role
-	16, // 17: dorisgo.metapb.SnapshotRecord.view:type_name -> dorisgo.metapb.Table
+	24, // 16: dorisgo.metapb.SnapshotRecord.role:type_name -> dorisgo.metapb.Role
+	17, // 17: dorisgo.metapb.SnapshotRecord.view:type_name -> dorisgo.metapb.Table
 	13, // 18: dorisgo.metapb.SnapshotRecord.tokens:type_name -> dorisgo.metapb.HeldTokens
-	24, // 19: dorisgo.metapb.SnapshotRecord.repository:type_name -> dorisgo.metapb.Repository
-	25, // 20: dorisgo.metapb.SnapshotRecord.backup_job:type_name -> dorisgo.metapb.BackupJob
-	26, // 21: dorisgo.metapb.SnapshotRecord.routine_load:type_name -> dorisgo.metapb.RoutineLoad
+	25, // 19: dorisgo.metapb.SnapshotRecord.repository:type_name -> dorisgo.metapb.Repository
+	26, // 20: dorisgo.metapb.SnapshotRecord.backup_job:type_name -> dorisgo.metapb.BackupJob
+	27, // 21: dorisgo.metapb.SnapshotRecord.routine_load:type_name -> dorisgo.metapb.RoutineLoad
 	1,  // 22: dorisgo.metapb.SnapshotRecord.named_locks:type_name -> dorisgo.metapb.NamedLocks
-	27, // 23: dorisgo.metapb.SnapshotRecord.resource:type_name -> dorisgo.metapb.Resource
-	28, // 24: dorisgo.metapb.SnapshotRecord.storage_policy:type_name -> dorisgo.metapb.StoragePolicy
-	27, // 25: dorisgo.metapb.SnapshotRecord.dropped_resource:type_name -> dorisgo.metapb.Resource
-	22, // 26: dorisgo.metapb.SnapshotRecord.chunk:type_name -> dorisgo.metapb.Txn
-	29, // 27: dorisgo.metapb.NamedLocks.requests:type_name -> dorisgo.metapb.LockRequest
+	28, // 23: dorisgo.metapb.SnapshotRecord.resource:type_name -> dorisgo.metapb.Resource
+	29, // 24: dorisgo.metapb.SnapshotRecord.storage_policy:type_name -> dorisgo.metapb.StoragePolicy
+	28, // 25: dorisgo.metapb.SnapshotRecord.dropped_resource:type_name -> dorisgo.metapb.Resource
+	23, // 26: dorisgo.metapb.SnapshotRecord.chunk:type_name -> dorisgo.metapb.Txn
+	30, // 27: dorisgo.metapb.NamedLocks.requests:type_name -> dorisgo.metapb.LockRequest
 	2,  // 28: dorisgo.metapb.NamedLocks.leases:type_name -> dorisgo.metapb.LockLease
 	5,  // 29: dorisgo.metapb.SnapshotHead.leaps:type_name -> dorisgo.metapb.Leap
 	4,  // 30: dorisgo.metapb.SnapshotHead.found:type_name -> dorisgo.metapb.FoundGroups
-	30, // 31: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
+	31, // 31: dorisgo.metapb.Answer.result:type_name -> dorisgo.metapb.Result
 	7,  // 32: dorisgo.metapb.Requests.answers:type_name -> dorisgo.metapb.Answer
 	11, // 33: dorisgo.metapb.PartitionState.durable:type_name -> dorisgo.metapb.DurableState
 	12, // 34: dorisgo.metapb.PartitionState.missing:type_name -> dorisgo.metapb.MissingState
-	35, // [35:35] is the sub-list for method output_type
-	35, // [35:35] is the sub-list for method input_type
-	35, // [35:35] is the sub-list for extension type_name
-	35, // [35:35] is the sub-list for extension extendee
-	0,  // [0:35] is the sub-list for field type_name
+	14, // 35: dorisgo.metapb.HeldTokens.removal:type_name -> dorisgo.metapb.Removal
+	32, // 36: dorisgo.metapb.Removal.spans:type_name -> dorisgo.metapb.Span
+	37, // [37:37] is the sub-list for method output_type
+	37, // [37:37] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_metapb_snapshot_proto_init() }
@@ -1830,7 +1929,7 @@ func file_metapb_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_snapshot_proto_rawDesc), len(file_metapb_snapshot_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

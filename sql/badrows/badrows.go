@@ -219,9 +219,9 @@ func (l *List) token(of txn.Token) txn.Token {
 	}
 	text := fmt.Appendf(nil, "{%d %d} %d", of.Key, of.Sum, l.Numbers()) // a retry may meet another release, so this cannot change
 	for i := range l.rows {
-		if r := &l.rows[i]; r.source != "" {
+		if r := &l.rows[i]; r.source != "" || of.Derived { // a derived token leaves out the bad rows
 			text = fmt.Append(text, r.source, r.line)
 		}
 	}
-	return txn.Token{Key: txn.TokenKey(string(text), 1)}
+	return txn.Token{Key: txn.TokenKey(string(text), 1), Derived: of.Derived}
 }

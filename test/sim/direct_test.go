@@ -381,3 +381,27 @@ func TestAForwardedLoadWithATokenNeedsNoRetry(t *testing.T) {
 		})
 	}
 }
+
+// The backend dies with a request that was sent again after a DROP PARTITION. The replay brings back just the dropped row.
+func TestAReplayRestoresRemovedRows(t *testing.T) {
+	simulate(t, automatic, func(c *cluster) {
+		const lines = "m n=1i 1000000000\nm n=2i 86401000000000"
+		cl := c.client()
+		cl.mustExec("CREATE TABLE d.m (time DATETIME(6) NOT NULL, n BIGINT) DUPLICATE KEY(time) AUTO PARTITION BY RANGE (date_trunc(time, 'day')) () DISTRIBUTED BY HASH(time) " + c.tableProperties() + ")")
+		cl.mustSendLines(c.fe[0], lines)
+		cl.mustExec("ALTER TABLE d.m DROP PARTITION p19700102000000")
+		time.Sleep(10 * time.Second)
+		owner := c.commitsOf("m").last
+		c.before(1, event{kind: request, node: owner, name: commitService}, func(o *op) {
+			o.lose()
+			owner.kill()
+		})
+		cl.mustSendLines(c.be[(slices.Index(c.be, owner)+1)%len(c.be)], lines)
+		time.Sleep(20 * time.Second)
+		c.heal()
+		time.Sleep(20 * time.Second)
+		if got := c.measured("m"); !slices.Equal(got, []int64{1, 2}) {
+			c.problem("the table has %v", got)
+		}
+	})
+}

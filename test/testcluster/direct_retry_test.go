@@ -6,6 +6,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"dorisgo/meta/txn"
 )
 
 func TestRetriedDirectWrites(t *testing.T) {
@@ -15,7 +17,9 @@ func TestRetriedDirectWrites(t *testing.T) {
 	c := startWith(t, o)
 	for name, run := range map[string]func(*session, sender, sender){
 		"rows": retriedRows, "removals": resentAfterRemoval, "bad rows": resentWithMoreGoodRows, "tokens": directTokens, "ids": documentsWithIDs, "crowd": retriedInACrowd,
-		"points": mergedPoints, "layouts of points": layoutsOfPoints,
+		"points": mergedPoints, "layouts of points": layoutsOfPoints, "rewrite": retriedAcrossRewrite,
+		"expiry":        func(s *session, a, b sender) { retriedAcrossExpiry(c, s, a, b) },
+		"kept bad rows": retriedWithBadRows, "many loads": tokenOfManyLoads,
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := connect(t, c, 0)
@@ -136,24 +140,112 @@ func layoutsOfPoints(s *session, a, b sender) {
 	s.want("SELECT sum(errors), sum(v) FROM laid.n", "7,2")
 }
 
+// resentAfterRemoval sends a request again after each of some statements, and then once more. It must bring back just the rows that are gone.
 func resentAfterRemoval(s *session, a, b sender) {
-	const path, point = "/write?db=resent", "m v=1i 1000000000"
-	s.exec("CREATE DATABASE resent")
-	s.exec("CREATE TABLE resent.m (time DATETIME(6) NOT NULL, v BIGINT) DUPLICATE KEY(time) AUTO PARTITION BY RANGE (date_trunc(time, 'day')) ()")
-	a.want(path, point, 204, "")
-	for _, statements := range []string{
-		"DELETE FROM resent.m WHERE v = 1",
-		"BEGIN; DELETE FROM resent.m WHERE v = 1; INSERT INTO resent.m VALUES ('1970-01-01 12:00', 2); COMMIT",
-		"TRUNCATE TABLE resent.m",
-		"INSERT OVERWRITE TABLE resent.m SELECT * FROM resent.m WHERE v = 2",
-		"ALTER TABLE resent.m DROP PARTITION p19700101000000",
-	} {
-		for statement := range strings.SplitSeq(statements, "; ") {
-			s.exec(statement)
+	const request = "m v=1i 1000000000\nm v=2i 2000000000\nm v=3i 86401000000000"
+	var many strings.Builder // two such conditions are more than the frontends keep
+	for i := range txn.MaxRemovalBytes / 12 {
+		fmt.Fprint(&many, ",", 10+i)
+	}
+	for _, mode := range []string{"async_mode", "sync_mode", "off_mode"} {
+		db := "resent_" + mode
+		path := "/write?db=" + db
+		s.exec("CREATE DATABASE " + db)
+		s.exec("USE " + db)
+		s.exec("CREATE TABLE m (time DATETIME(6) NOT NULL, v BIGINT, came DATETIME(6) DEFAULT CURRENT_TIMESTAMP(6)) DUPLICATE KEY(time) AUTO PARTITION BY RANGE (date_trunc(time, 'day')) ()")
+		a.want(path, request, 204, "", "group_commit", mode)
+		for _, step := range []struct {
+			statements string
+			// partly says that they reach a partition of the request, and leave some of its rows.
+			partly bool
+		}{
+			{"INSERT INTO m (time, v) VALUES ('1970-01-05', 0); DELETE FROM m PARTITION p19700105000000 WHERE v >= 0", false},
+			{"ALTER TABLE m DROP PARTITION p19700105000000", false},
+			{"DELETE FROM m WHERE v = 7", true},
+			{"DELETE FROM m WHERE v = 1", true},
+			{"DELETE FROM m WHERE v = 2; DELETE FROM m WHERE v = 3", true},
+			{"DELETE FROM m PARTITION p19700102000000 WHERE v > 0", true},
+			{"BEGIN; DELETE FROM m WHERE v = 1; INSERT INTO m (time, v) VALUES ('1970-01-01 12:00', 0); COMMIT", true},
+			{"TRUNCATE TABLE m", false},
+			{fmt.Sprintf("BEGIN; DELETE FROM m WHERE v IN (1%s); DELETE FROM m WHERE v IN (2, 3%[1]s); COMMIT", &many), false},
+			{"DELETE FROM m WHERE came < '$now'", false},
+			{"INSERT OVERWRITE TABLE m SELECT * FROM m WHERE v = 0", false},
+			{"TRUNCATE TABLE m PARTITION (p19700102000000)", true},
+			{"ALTER TABLE m DROP PARTITION p19700101000000", true},
+			{"ALTER TABLE m DROP PARTITION p19700102000000 FORCE", true},
+		} {
+			if step.partly && mode == "off_mode" { // its rows are streamed, so it stores all or none
+				continue
+			}
+			now, _ := s.rows("SELECT CAST(now(6) AS STRING)")
+			for statement := range strings.SplitSeq(step.statements, "; ") {
+				s.exec(strings.ReplaceAll(statement, "$now", now[0]))
+			}
+			b.want(path, request, 204, "", "group_commit", mode)
+			a.want(path, request, 204, "", "group_commit", mode)
+			s.want(fmt.Sprintf("SELECT v /* %s: %.100s */ FROM m WHERE v > 0 ORDER BY 1", mode, step.statements), "1", "2", "3")
 		}
-		b.want(path, point, 204, "")
-		a.want(path, point, 204, "")
-		s.want("SELECT count(*) /* "+statements+" */ FROM resent.m WHERE v = 1", "1")
+	}
+}
+
+// retriedAcrossExpiry has the oldest row of a request expire between two tries.
+func retriedAcrossExpiry(c *Cluster, s *session, a, b sender) {
+	const path = "/write?db=aged"
+	now := time.Now()
+	request := fmt.Sprintf("m v=1i %d\nm v=2i %d\nm v=3i %d", now.AddDate(0, 0, -20).UnixNano(), now.AddDate(0, 0, -5).UnixNano(), now.UnixNano())
+	s.exec("CREATE DATABASE aged")
+	s.exec("CREATE TABLE aged.m (time DATETIME(6) NOT NULL, v BIGINT) DUPLICATE KEY(time) AUTO PARTITION BY RANGE (date_trunc(time, 'day')) () PROPERTIES ('ttl' = '30d')")
+	a.want(path, request, 204, "")
+	s.exec("ALTER TABLE aged.m SET ('ttl' = '2d')")
+	c.FEs[0].Node.Retention.Round(s.t.Context(), time.Now())
+	s.want("SELECT v FROM aged.m", "3")
+	b.want(path, request, 400, "2 of 3 points rejected")
+	s.want("SELECT v FROM aged.m", "3")
+	s.exec("ALTER TABLE aged.m SET ('ttl' = '30d')")
+	b.want(path, request, 204, "")
+	s.want("SELECT v FROM aged.m ORDER BY 1", "1", "2", "3")
+
+	late := fmt.Sprintf("m v=4i %d\nm v=5i %d", now.AddDate(0, 0, -40).UnixNano(), now.UnixNano())
+	a.want(path, late, 400, "1 of 2 points rejected")
+	s.exec("ALTER TABLE aged.m SET ('ttl' = '50d')")
+	b.want(path, late, 204, "")
+	s.want("SELECT count(*) FROM aged.m WHERE v = 4", "1")
+}
+
+func retriedAcrossRewrite(s *session, a, b sender) {
+	const path, point = "/write?db=rewritten", "m v=1i 1000000000"
+	s.exec("CREATE DATABASE rewritten")
+	s.exec("CREATE TABLE rewritten.m (time DATETIME(6), v BIGINT) DUPLICATE KEY(time) DISTRIBUTED BY HASH(time) BUCKETS 1")
+	a.want(path, point, 204, "")
+	s.exec("ALTER TABLE rewritten.m DISTRIBUTED BY HASH(time) BUCKETS 3")
+	s.eventually(time.Minute, "SELECT buckets_num FROM information_schema.table_options WHERE table_schema = 'rewritten'", "3")
+	b.want(path, point, 204, "")
+	s.want("SELECT v FROM rewritten.m", "1")
+}
+
+func retriedWithBadRows(s *session, a, b sender) {
+	const path = "/write?db=flawed"
+	for _, w := range []sender{a, a, b} {
+		w.want(path, "m v=1i 1000\nm v=open 2000", 400, "1 of 2")
+		w.want(path, "m v=1i 1000\nm v=shut 2000", 400, "1 of 2")
+		w.want(path, "m v=1i\nm v=untimed", 400, "1 of 2")
+		w.want(path, "m v=1i\nm v=named", 400, "1 of 2", "Idempotency-Key", "k")
+	}
+	s.want("SELECT line, count(*) FROM flawed.m$rejected GROUP BY 1 ORDER BY 1", "m v=named,1", "m v=open 2000,1", "m v=shut 2000,1", "m v=untimed,3")
+}
+
+// tokenOfManyLoads sends more rows than one table lease may compare with the stored ones.
+func tokenOfManyLoads(s *session, a, b sender) {
+	const path, rows = "/write?db=pieces", 8000
+	s.exec("CREATE DATABASE pieces")
+	s.exec("CREATE TABLE pieces.m (time DATETIME(6) NOT NULL, a INT, b INT, c INT, d INT, e INT, f INT, g INT, h INT, i INT, PRIMARY KEY (time))")
+	var lines strings.Builder
+	for i := range rows {
+		fmt.Fprintf(&lines, "m a=1i %d000000000\n", i+1)
+	}
+	for _, w := range []sender{a, b} {
+		w.want(path, lines.String(), 204, "", "Idempotency-Key", "k")
+		s.want("SELECT count(*) FROM pieces.m", fmt.Sprint(rows))
 	}
 }
 
