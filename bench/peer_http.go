@@ -121,15 +121,7 @@ func (d victoriaLogsDriver) writers(ctx context.Context, w *writer, l *loop, n i
 }
 
 func (d victoriaLogsDriver) count(ctx context.Context, _ string) (int64, error) {
-	return d.countWhere(ctx, "*")
-}
-
-func (d victoriaLogsDriver) query(ctx context.Context, text string) (string, error) {
-	return Fetch(ctx, d.addr, "/select/logsql/query?query="+url.QueryEscape(text), "")
-}
-
-func (d victoriaLogsDriver) countWhere(ctx context.Context, filter string) (int64, error) {
-	text, err := d.query(ctx, filter+" | count() n")
+	text, err := Fetch(ctx, d.addr, "/select/logsql/query?query="+url.QueryEscape("* | count() n"), "")
 	if err != nil {
 		return 0, err
 	}

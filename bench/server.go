@@ -21,10 +21,8 @@ import (
 // itself, on loopback, with data in a directory of its own.
 type Server struct {
 	Target Target
-	// Kind says of which processes it consists.
-	Kind  string
-	dir   string
-	procs []*process
+	dir    string
+	procs  []*process
 	// account, if set, is whom a peer runs as.
 	account *syscall.SysProcAttr
 }
@@ -128,7 +126,7 @@ func startServer(binary, name string, start func(*Server) error) (*Server, error
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{dir: dir, Kind: name, Target: Target{Name: "dorisgo", Doris: true, Login: Login{User: "root"}}}
+	s := &Server{dir: dir, Target: Target{Name: "dorisgo", Doris: true, Login: Login{User: "root"}}}
 	if err := start(s); err != nil {
 		return nil, errors.Join(fmt.Errorf("cannot start %s as %s: %w", binary, name, err), s.Stop())
 	}
