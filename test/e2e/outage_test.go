@@ -44,7 +44,7 @@ func TestAFrontendThatRestartsAloneListsTheNodes(t *testing.T) {
 
 	page := visit(t, f.http, "root")
 	for user, password := range map[string]string{"ops": "earlier", "reader": "", "locked": "", "nobody": ""} {
-		if out := ask(user, password, "cluster", "status"); !strings.HasPrefix(out, "exit code 5") || strings.Contains(out, fmt.Sprint(":", be.beat)) || strings.Contains(out, "denied") {
+		if out := ask(user, password, "cluster", "status"); !strings.HasPrefix(out, "exit code 5") || !strings.Contains(out, "only 1 of 3") || strings.Contains(out, fmt.Sprint(":", be.beat)) || strings.Contains(out, "denied") {
 			t.Errorf("%s gets %s", user, out)
 		}
 		if out := page.post("sign-in", strings.NewReader(fmt.Sprintf(`{"user":%q,"password":%q}`, user, password))); !strings.HasPrefix(out, "503 this frontend has not joined") {
