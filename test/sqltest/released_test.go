@@ -32,12 +32,13 @@ const (
 
 // optional are the additions that need no feature level, each with the reason. A call or a message stands for its fields too.
 var optional = map[string]string{
-	"dorisgo.bepb.DirectHead.token":  "an older backend ignores the header too",
-	"dorisgo.bepb.DirectHead.policy": "an older backend merges no points",
-	"dorisgo.bepb.LoadItem.parts":    "sent from meta.RetryLevel on",
-	"dorisgo.bepb.LoadPart":          "sent from meta.RetryLevel on",
-	"dorisgo.bepb.LoadItem.deletes":  "sent from meta.TxnDeleteLevel on",
-	"dorisgo.bepb.Overwrite.read":    "sent from meta.OverwriteReadLevel on",
+	"dorisgo.bepb.DirectHead.token":       "an older backend ignores the header too",
+	"dorisgo.bepb.DirectHead.policy":      "an older backend merges no points",
+	"dorisgo.bepb.LoadItem.parts":         "sent from meta.RetryLevel on",
+	"dorisgo.bepb.LoadPart":               "sent from meta.RetryLevel on",
+	"dorisgo.bepb.LoadItem.first_auto_id": "no table has a fence below meta.FenceLevel",
+	"dorisgo.bepb.LoadItem.deletes":       "sent from meta.TxnDeleteLevel on",
+	"dorisgo.bepb.Overwrite.read":         "sent from meta.OverwriteReadLevel on",
 }
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space
