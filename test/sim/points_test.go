@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -19,23 +20,50 @@ func (c *cluster) pointsDDL(name string) string {
 		name, c.tableProperties())
 }
 
-// pointTable has points whose values are sent one after the other. One goroutine at a time uses it.
+// pointTable has points whose values are sent one after the other. So a point has one sender at a time, though a table has several.
 type pointTable struct {
 	name string
+
+	mu sync.Mutex
+	// idle are the points that a sender has given back.
+	idle []int
 	// allowed has the values that each point may end with: the last acknowledged one, or 0 for no row, and all that
 	// got no acknowledgement, since those may arrive at any time.
 	allowed [][]int64
 }
 
 func (t *pointTable) newPoint() (point int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	t.allowed = append(t.allowed, []int64{0})
 	return len(t.allowed) - 1
+}
+
+// takeIdle returns the point that was given back last, or else a new one.
+func (t *pointTable) takeIdle() (point int) {
+	t.mu.Lock()
+	if len(t.idle) == 0 {
+		t.mu.Unlock()
+		return t.newPoint()
+	}
+	defer t.mu.Unlock()
+	point = t.idle[len(t.idle)-1]
+	t.idle = t.idle[:len(t.idle)-1]
+	return point
+}
+
+func (t *pointTable) giveBack(point int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.idle = append(t.idle, point)
 }
 
 // send gives a point a value other than 0, after some other lines.
 func (t *pointTable) send(cl *client, to *node, how mode, point int, n int64, others string) (acked bool) {
 	body := fmt.Appendf(nil, "%s%s point=%di,n=%di %d000000000", others, t.name, point, n, point+1)
 	status, text := cl.post(cl.maxWait, to.httpAddr()+"/write?db=d", how, "", body)
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	switch status {
 	case http.StatusNoContent:
 		t.allowed[point][0] = n
@@ -48,7 +76,7 @@ func (t *pointTable) send(cl *client, to *node, how mode, point int, n int64, ot
 	return false
 }
 
-// audit demands that each point has one row, with a value that nothing acknowledged has corrected.
+// audit demands that each point has one row, with a value that nothing acknowledged has corrected. The senders must have stopped.
 func (t *pointTable) audit(c *cluster) (wrong []string) {
 	type row struct{ point, n int64 }
 	rows, err := readTable(&drawnTable{c: c, name: "d"}, t.name, func(b *block.Block, i int) row {
@@ -90,10 +118,8 @@ func correctPoint(_ context.Context, a actor) {
 	if t == nil {
 		return
 	}
-	point := len(t.allowed) - 1 - a.rng.IntN(3)
-	if point < 0 || a.rng.IntN(2) == 0 {
-		point = t.newPoint()
-	}
+	point := oneOf(a.rng, t.newPoint, t.takeIdle)()
+	defer t.giveBack(point)
 	for range 1 + a.rng.IntN(4) {
 		to, how, n := oneOf(a.rng, a.table.c.nodes()...), oneOf(a.rng, a.table.modes...), 1+a.rng.Int64N(1000)
 		var others string
