@@ -54,7 +54,8 @@ func TestFromFileToChart(t *testing.T) {
 	b.shoot("import-done")
 	b.choose("Draw a chart")
 	b.see(`Cairo [\d.]+ Lisbon [\d.]+ Oslo [\d.]+ temperature by time and city · 2025-05-14 23:00:00.* humidity by time and city`)
-	b.until(`[...document.querySelectorAll('.chart .curve')].filter(c => c.getBBox().width > 99 && c.getBBox().height > 10).length === 6`)
+	b.until(`[...document.querySelectorAll('.chart .curve')].filter(c => c.getBBox().width > 99 && c.getBBox().height > 10).length === 3`) // the humidity is flat
+	b.until("%s === '6,0,0'", shapes)
 	b.press("[data-do=toggleTable]")
 	b.see(`weather \S* ?time datetime\(6\) city text temperature decimal\(18,4\)`)
 	b.shoot("chart")
