@@ -20,13 +20,14 @@ const estimateAge = 10 * time.Second
 // estimates are those counts, by database. It is safe for concurrent use.
 type estimates struct {
 	mu  sync.Mutex
-	dbs map[string]estimate
+	dbs map[string]*estimate
 }
 
 type estimate struct {
 	asked time.Time
-	// rows are the counts by table; its first call fetches them.
-	rows func() map[string]string
+	// fetched is closed when rows has the counts by table.
+	fetched chan struct{}
+	rows    map[string]string
 }
 
 // ReportedRows gives the rows of a statement's tables as backends last reported them, 0
@@ -38,7 +39,7 @@ func (d *Dispatcher) ReportedRows(ctx context.Context, tr *translate.Translated)
 			continue
 		}
 		if d.Cluster.Follows() {
-			rows[ref.Table.ID], _ = strconv.ParseInt(d.estimate(ctx, ref.DB).rows()[ref.Table.Name], 10, 64)
+			rows[ref.Table.ID], _ = strconv.ParseInt(d.estimatedRows(ctx, ref.DB)[ref.Table.Name], 10, 64)
 		} else {
 			rows[ref.Table.ID] = d.Cluster.Reports.Size(ref.Table.Partitions...).Rows
 		}
@@ -46,18 +47,34 @@ func (d *Dispatcher) ReportedRows(ctx context.Context, tr *translate.Translated)
 	return rows
 }
 
-func (d *Dispatcher) estimate(ctx context.Context, db string) estimate {
-	e := &d.estimates
+// estimatedRows returns the counts of a database. One caller fetches them, and the others wait for it until their ctx ends.
+func (d *Dispatcher) estimatedRows(ctx context.Context, db string) map[string]string {
+	e, isNew := d.estimates.of(db)
+	if isNew {
+		defer close(e.fetched)
+		e.rows = d.leaderRows(context.WithoutCancel(ctx), db)
+		return e.rows
+	}
+	select {
+	case <-e.fetched:
+		return e.rows
+	case <-ctx.Done():
+		return nil
+	}
+}
+
+func (e *estimates) of(db string) (_ *estimate, isNew bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	maps.DeleteFunc(e.dbs, func(_ string, old estimate) bool { return time.Since(old.asked) > estimateAge })
+	maps.DeleteFunc(e.dbs, func(_ string, old *estimate) bool { return time.Since(old.asked) > estimateAge })
+	if known := e.dbs[db]; known != nil {
+		return known, false
+	}
 	if e.dbs == nil {
-		e.dbs = map[string]estimate{}
+		e.dbs = map[string]*estimate{}
 	}
-	if _, ok := e.dbs[db]; !ok {
-		e.dbs[db] = estimate{time.Now(), sync.OnceValue(func() map[string]string { return d.leaderRows(context.WithoutCancel(ctx), db) })}
-	}
-	return e.dbs[db]
+	e.dbs[db] = &estimate{asked: time.Now(), fetched: make(chan struct{})}
+	return e.dbs[db], true
 }
 
 // leaderRows asks as root, since the answer serves all users.
