@@ -47,6 +47,11 @@ func (in *inserter) onDuplicate(p *insertPlan, st *statement) (_ change.OnDuplic
 	return change.Refuse, p.table.Props.RefuseDuplicates && len(p.target.Kept()) == 0 && !in.getsNewKeys(p)
 }
 
+// keepsStored reports whether an INSERT that looks for its keys must neither replace a row, nor be replaced by one with an automatic id.
+func keepsStored(t *meta.Table, on change.OnDuplicate) bool {
+	return on == change.Refuse || on == change.Ignore && t.Props.RefuseDuplicates
+}
+
 // getsNewKeys reports whether every row gets an automatic key and is stored right away, so that no other row can have that key.
 func (in *inserter) getsNewKeys(p *insertPlan) bool {
 	auto := p.table.AutoColumn()

@@ -34,14 +34,17 @@ func TestAStalledWriteKeepsNoIDThatWasTaken(t *testing.T) {
 			write          func(*client, string) error
 			// again says that the write is stored with another id. Otherwise it must fail.
 			again bool
+			// rival is the verb of the other client's statement.
+			rival string
 		}{
-			{"an INSERT", "auto", insert("off_mode", plain), true},
-			{"an INSERT in a draft group", "auto", insert("sync_mode", plain), true},
-			{"an INSERT in a sync group", "100", insert("sync_mode", plain), true},
-			{"an async INSERT", "100", insert("async_mode", plain), true},
-			{"an upsert", "auto", insert("off_mode", "REPLACE INTO d.%s (v) VALUES (1)"), false},
-			{"a load", "auto", stream("off_mode"), false},
-			{"an async load", "100", stream("async_mode"), false},
+			{"an INSERT", "auto", insert("off_mode", plain), true, "INSERT"},
+			{"an INSERT in a draft group", "auto", insert("sync_mode", plain), true, "INSERT"},
+			{"an INSERT in a sync group", "100", insert("sync_mode", plain), true, "INSERT"},
+			{"an async INSERT", "100", insert("async_mode", plain), true, "INSERT"},
+			{"an INSERT before an INSERT IGNORE", "auto", insert("off_mode", plain), true, "INSERT IGNORE"},
+			{"an upsert", "auto", insert("off_mode", "REPLACE INTO d.%s (v) VALUES (1)"), false, "INSERT"},
+			{"a load", "auto", stream("off_mode"), false, "INSERT"},
+			{"an async load", "100", stream("async_mode"), false, "INSERT"},
 		} {
 			table, rival := fmt.Sprint("numbered", i), c.clientOf(c.leader())
 			rival.mustExec(fmt.Sprintf(`CREATE TABLE d.%s (id BIGINT AUTO_INCREMENT PRIMARY KEY, v BIGINT)
@@ -52,7 +55,7 @@ func TestAStalledWriteKeepsNoIDThatWasTaken(t *testing.T) {
 			var stalled sync.WaitGroup
 			stalled.Go(func() { failure = tc.write(c.clientOf(follower), table) })
 			stall.wait()
-			rival.mustExec(fmt.Sprintf("INSERT INTO d.%s VALUES (1, 2)", table))
+			rival.mustExec(fmt.Sprintf("%s INTO d.%s VALUES (1, 2)", tc.rival, table))
 			stalled.Wait()
 			time.Sleep(time.Second)
 			if (failure == nil) != tc.again {
