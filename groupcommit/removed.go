@@ -24,8 +24,12 @@ func (g *group) lostRows(l tokenLoad, h *txn.Holder, removals []*txn.Removal, bl
 	}
 	rows := blk.Gather(numbers)
 	gone := make([]bool, l.rows)
+	t := g.t.m.opts.Present(g.tbl)
 	for _, r := range removals {
-		markRemoved(gone, g.t.m.opts.Present(g.tbl), have, rows, r)
+		if h.SchemaVersion != t.SchemaVersion { // a predicate may have seen other values than the repeat has
+			r = &txn.Removal{Spans: r.Spans}
+		}
+		markRemoved(gone, t, have, rows, r)
 	}
 	return slices.DeleteFunc(numbers, func(n int32) bool { return !gone[int(n)-l.first] })
 }

@@ -1,8 +1,10 @@
 package directwrite
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
+	"time"
 
 	"dorisgo/be/write"
 	"dorisgo/meta"
@@ -20,7 +22,7 @@ func (p *tablePart) token() write.Token {
 			key = txn.TokenKey(strconv.FormatUint(key, 16), int64(p.pieceAt))
 		}
 		return write.Token{Key: key, Sum: func() uint32 {
-			_, low, _ := p.digest()
+			_, low, _ := p.digest("")
 			return uint32(low)
 		}}
 	case p.mergesPoints(): // on, off, on must end as on
@@ -55,13 +57,24 @@ func (p *tablePart) seedIDs() {
 }
 
 // digest must wait until the load has marked the bad rows.
-func (p *tablePart) digest() (high, low uint64, expired int) {
+func (p *tablePart) digest(zone string) (high, low uint64, expired int) {
 	rows := p.piece
 	if rows == nil {
 		rows = p.table.Rows
 	}
-	sum, expired := p.records.Digest(p.table, rows, p.head.User, p.head.Protocol, p.head.Option, strconv.Itoa(p.pieceAt))
+	sum, expired := p.records.Digest(p.table, rows, p.head.User, p.head.Protocol, p.head.Option, strconv.Itoa(p.pieceAt)+zone)
 	return sum.Hi, sum.Lo, expired
 }
 
-func (p *tablePart) derive() txn.Token { return txn.DerivedToken(p.digest()) }
+func (p *tablePart) derive() txn.Token { return txn.DerivedToken(p.digest(p.localOffset())) }
+
+// localOffset is the global time zone's offset if the table stores local times, and otherwise "". In another zone the same
+// request makes other rows, by which no removal can be matched.
+func (p *tablePart) localOffset() string {
+	isLocal := func(c meta.Column) bool { return c.Name == p.table.Layout.Time && !c.Type.IsInstant() }
+	if !slices.ContainsFunc(p.stored.Columns, isLocal) {
+		return ""
+	}
+	first := time.UnixMicro(p.records.Rows[p.table.Rows[0]].Micros)
+	return first.In(cmp.Or(p.plan.Location, time.UTC)).Format("-0700")
+}

@@ -98,5 +98,5 @@ func holder(h *fepb.TokenHolder) *txn.Holder {
 	if h == nil {
 		return nil
 	}
-	return &txn.Holder{Key: h.Key, TxnID: h.TxnId, Label: h.Label, Match: txn.Match(h.Match), Stamp: h.Stamp, TableEpoch: h.TableEpoch}
+	return &txn.Holder{Key: h.Key, TxnID: h.TxnId, Label: h.Label, Match: txn.Match(h.Match), Stamp: h.Stamp, TableEpoch: h.TableEpoch, SchemaVersion: h.SchemaVersion}
 }

@@ -70,5 +70,5 @@ func deletions(in []*fepb.Deletion) (out []meta.Deletion) {
 }
 
 func holderPB(h *txn.Holder) *fepb.TokenHolder {
-	return &fepb.TokenHolder{Key: h.Key, TxnId: h.TxnID, Label: h.Label, Match: uint32(h.Match), Stamp: h.Stamp, TableEpoch: h.TableEpoch}
+	return &fepb.TokenHolder{Key: h.Key, TxnId: h.TxnID, Label: h.Label, Match: uint32(h.Match), Stamp: h.Stamp, TableEpoch: h.TableEpoch, SchemaVersion: h.SchemaVersion}
 }

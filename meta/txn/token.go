@@ -151,9 +151,10 @@ type Holder struct {
 	TxnID int64
 	Label string
 	Match Match
-	// Stamp and TableEpoch are those of the Held, if the token is derived.
-	Stamp      int64
-	TableEpoch uint64
+	// Stamp, TableEpoch and SchemaVersion are those of the Held, if the token is derived.
+	Stamp         int64
+	TableEpoch    uint64
+	SchemaVersion int32
 }
 
 // Err is the answer to a load that cannot count as a repeat, nil if it can.

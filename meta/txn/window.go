@@ -39,6 +39,8 @@ type Held struct {
 	// Stamp is that of the last removal before derived tokens.
 	Stamp   int64
 	Removal *Removal
+	// SchemaVersion is the oldest with which rows of derived tokens were stored.
+	SchemaVersion int32
 }
 
 // owner is the id of the table or database whose window has h.
@@ -196,7 +198,7 @@ func (b *Book) Taken(t *Txn, c *Claim, place CommitPlacement) (taken []Holder) {
 	w := b.held[derivedTokens].of[t.TableID]
 	for token := range c.Derived.All() {
 		if held := w.newest(token); held != nil && (c.Stamp == 0 || !slices.Contains(c.Holders, held.TxnID)) {
-			taken = append(taken, Holder{Key: token.Key, TxnID: held.TxnID, Label: held.Label, Stamp: held.Stamp, TableEpoch: held.TableEpoch})
+			taken = append(taken, Holder{Key: token.Key, TxnID: held.TxnID, Label: held.Label, Stamp: held.Stamp, TableEpoch: held.TableEpoch, SchemaVersion: held.SchemaVersion})
 		}
 	}
 	for token := range c.Tokens.All() {
@@ -217,19 +219,33 @@ func (w *window) newest(t Token) *Held {
 	return nil
 }
 
+// oldestSchema is Held.SchemaVersion for the derived tokens of t. A commit that restores some rows leaves the others as they were stored.
+func (b *Book) oldestSchema(t *Txn, c *Claim) int32 {
+	version := t.SchemaVersion
+	if c.Stamp == 0 {
+		return version
+	}
+	for token := range c.Derived.All() {
+		if held := b.held[derivedTokens].of[t.TableID].newest(token); held != nil {
+			version = min(version, held.SchemaVersion)
+		}
+	}
+	return version
+}
+
 // claim gives its tokens to t, which is being committed and not in the Book yet.
 func (b *Book) claim(t *Txn, c *Claim) {
-	hold := func(kind HeldKind, tokens Tokens, stamp int64) int64 {
+	hold := func(kind HeldKind, tokens Tokens, stamp int64, schemaVersion int32) int64 {
 		if tokens.Len() == 0 {
 			return 0
 		}
 		return b.hold(&Held{
 			Kind: kind, TableID: t.TableID, TxnID: t.ID, Label: t.Label, TableEpoch: t.TableEpoch,
-			BeginFSM: t.BeginFSM(), CommitFSM: b.clock, Tokens: slices.Clone(tokens), Stamp: stamp,
+			BeginFSM: t.BeginFSM(), CommitFSM: b.clock, Tokens: slices.Clone(tokens), Stamp: stamp, SchemaVersion: schemaVersion,
 		})
 	}
-	t.Reused = hold(givenTokens, c.Tokens, 0)
-	hold(derivedTokens, c.Derived, cmp.Or(c.Stamp, b.lastStamp(t.TableID)))
+	t.Reused = hold(givenTokens, c.Tokens, 0, 0)
+	hold(derivedTokens, c.Derived, cmp.Or(c.Stamp, b.lastStamp(t.TableID)), b.oldestSchema(t, c))
 	b.held[derivedTokens].trim(MaxDerivedTokens)
 	t.Repeats = c.Repeats
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(c.Holders))) {

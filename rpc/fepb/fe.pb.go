@@ -4482,6 +4482,7 @@ type TokenHolder struct {
 	Match         uint32                 `protobuf:"varint,4,opt,name=match,proto3" json:"match,omitempty"`
 	Stamp         int64                  `protobuf:"varint,5,opt,name=stamp,proto3" json:"stamp,omitempty"`
 	TableEpoch    uint64                 `protobuf:"varint,6,opt,name=table_epoch,json=tableEpoch,proto3" json:"table_epoch,omitempty"`
+	SchemaVersion int32                  `protobuf:"varint,7,opt,name=schema_version,json=schemaVersion,proto3" json:"schema_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4554,6 +4555,13 @@ func (x *TokenHolder) GetStamp() int64 {
 func (x *TokenHolder) GetTableEpoch() uint64 {
 	if x != nil {
 		return x.TableEpoch
+	}
+	return 0
+}
+
+func (x *TokenHolder) GetSchemaVersion() int32 {
+	if x != nil {
+		return x.SchemaVersion
 	}
 	return 0
 }
@@ -8206,7 +8214,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x04next\x18\x04 \x01(\v2\x18.dorisgo.fepb.BeginReplyR\x04next\x120\n" +
 	"\blog_mark\x18\x05 \x01(\v2\x15.dorisgo.fepb.LogMarkR\alogMark\x12\x15\n" +
 	"\x06txn_id\x18\x06 \x01(\x03R\x05txnId\x12\x1a\n" +
-	"\bremovals\x18\a \x03(\fR\bremovals\"\x99\x01\n" +
+	"\bremovals\x18\a \x03(\fR\bremovals\"\xc0\x01\n" +
 	"\vTokenHolder\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x06R\x03key\x12\x15\n" +
 	"\x06txn_id\x18\x02 \x01(\x03R\x05txnId\x12\x14\n" +
@@ -8214,7 +8222,8 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x05match\x18\x04 \x01(\rR\x05match\x12\x14\n" +
 	"\x05stamp\x18\x05 \x01(\x03R\x05stamp\x12\x1f\n" +
 	"\vtable_epoch\x18\x06 \x01(\x04R\n" +
-	"tableEpoch\"R\n" +
+	"tableEpoch\x12%\n" +
+	"\x0eschema_version\x18\a \x01(\x05R\rschemaVersion\"R\n" +
 	"\x11CheckTokenRequest\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\x06R\x03key\x12\x10\n" +

@@ -1422,6 +1422,7 @@ type HeldTokens struct {
 	DbId          int64    `protobuf:"varint,9,opt,name=db_id,json=dbId,proto3" json:"db_id,omitempty"`
 	Stamp         int64    `protobuf:"varint,10,opt,name=stamp,proto3" json:"stamp,omitempty"`
 	Removal       *Removal `protobuf:"bytes,11,opt,name=removal,proto3" json:"removal,omitempty"`
+	SchemaVersion int32    `protobuf:"varint,12,opt,name=schema_version,json=schemaVersion,proto3" json:"schema_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1531,6 +1532,13 @@ func (x *HeldTokens) GetRemoval() *Removal {
 		return x.Removal
 	}
 	return nil
+}
+
+func (x *HeldTokens) GetSchemaVersion() int32 {
+	if x != nil {
+		return x.SchemaVersion
+	}
+	return 0
 }
 
 // txn.Removal.
@@ -1762,7 +1770,7 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\ttablet_id\x18\x01 \x01(\x03R\btabletId\x12\x1d\n" +
 	"\n" +
 	"backend_id\x18\x02 \x01(\x03R\tbackendId\x12\x1a\n" +
-	"\bversions\x18\x03 \x03(\x03R\bversions\"\xbb\x02\n" +
+	"\bversions\x18\x03 \x03(\x03R\bversions\"\xe2\x02\n" +
 	"\n" +
 	"HeldTokens\x12\x19\n" +
 	"\btable_id\x18\x01 \x01(\x03R\atableId\x12\x15\n" +
@@ -1778,7 +1786,8 @@ const file_metapb_snapshot_proto_rawDesc = "" +
 	"\x05db_id\x18\t \x01(\x03R\x04dbId\x12\x14\n" +
 	"\x05stamp\x18\n" +
 	" \x01(\x03R\x05stamp\x121\n" +
-	"\aremoval\x18\v \x01(\v2\x17.dorisgo.metapb.RemovalR\aremoval\"\x81\x01\n" +
+	"\aremoval\x18\v \x01(\v2\x17.dorisgo.metapb.RemovalR\aremoval\x12%\n" +
+	"\x0eschema_version\x18\f \x01(\x05R\rschemaVersion\"\x81\x01\n" +
 	"\aRemoval\x12\x14\n" +
 	"\x05stamp\x18\x01 \x01(\x03R\x05stamp\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12*\n" +

@@ -20,6 +20,7 @@ func TestRetriedDirectWrites(t *testing.T) {
 		"points": mergedPoints, "layouts of points": layoutsOfPoints, "rewrite": retriedAcrossRewrite,
 		"expiry":        func(s *session, a, b sender) { retriedAcrossExpiry(c, s, a, b) },
 		"kept bad rows": retriedWithBadRows, "many loads": tokenOfManyLoads,
+		"other rows": func(s *session, a, b sender) { resentAsOtherRows(c, s, a, b) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := connect(t, c, 0)
@@ -184,6 +185,43 @@ func resentAfterRemoval(s *session, a, b sender) {
 			b.want(path, request, 204, "", "group_commit", mode)
 			a.want(path, request, 204, "", "group_commit", mode)
 			s.want(fmt.Sprintf("SELECT v /* %s: %.100s */ FROM m WHERE v > 0 ORDER BY 1", mode, step.statements), "1", "2", "3")
+		}
+	}
+}
+
+// resentAsOtherRows deletes rows by a value that a repeat of their request no longer has.
+func resentAsOtherRows(c *Cluster, s *session, a, b sender) {
+	s.exec("CREATE DATABASE refilled")
+	s.exec("USE refilled")
+	zone, _ := s.rows("SELECT @@global.time_zone")
+	defer s.exec("SET GLOBAL time_zone = '" + zone[0] + "'")
+	s.exec("SET GLOBAL time_zone = '+00:00'")
+	for i, steps := range [][]string{
+		{"ALTER TABLE $t ADD COLUMN level STRING; DELETE FROM $t WHERE level IS NULL"},
+		{"ALTER TABLE $t RENAME COLUMN host origin; DELETE FROM $t WHERE origin = 'a'"},
+		{"ALTER TABLE $t ADD COLUMN level STRING; DELETE FROM $t WHERE level IS NULL AND time < '2026-01-02'", "DELETE FROM $t WHERE level IS NULL AND time >= '2026-01-02'"},
+		{"SET GLOBAL time_zone = '+08:00'; DELETE FROM $t WHERE time < '2026-01-02 01:00'"},
+	} {
+		table := fmt.Sprint("t", i)
+		var request string
+		for day := range 2 {
+			request += fmt.Sprintf("{\"index\":{}}\n"+`{"@timestamp":"2026-01-0%dT00:00:00.000001Z","host":"a","level":"info"}`+"\n", day+1)
+		}
+		send := func(w sender) {
+			for _, backend := range c.BEs { // SET GLOBAL does not wait for them
+				must(s.t, backend.Node.Resolver.CatchUp(s.t.Context()))
+			}
+			w.want("/elasticsearch/refilled/"+table+"/_bulk", request, 200, `"errors":false`)
+		}
+		s.exec("CREATE TABLE " + table + " (time DATETIME(6) NOT NULL, host STRING, message STRING, doc VARIANT) DUPLICATE KEY(time) AUTO PARTITION BY RANGE (date_trunc(time, 'day')) ()")
+		send(a)
+		for _, statements := range steps {
+			for statement := range strings.SplitSeq(statements, "; ") {
+				s.exec(strings.ReplaceAll(statement, "$t", table))
+			}
+			send(b)
+			send(a)
+			s.want(fmt.Sprintf("SELECT count(*) /* %s */ FROM %s", statements, table), "2")
 		}
 	}
 }
