@@ -69,6 +69,8 @@ type Config struct {
 	// Roots are the storage roots, WALDirs the directories of the WAL.
 	Roots, WALDirs []string
 	Place
+	// MinLevel is the floor; 0 is meta.MinLevel. Tests stand in for other builds by it.
+	MinLevel uint32
 
 	WAL         wal.Options
 	Groups      groupcommit.Options
@@ -241,6 +243,7 @@ func newNode(cfg Config) *Node {
 		cfg.FS = vfs.Default
 	}
 	cfg.Heartbeat = cmp.Or(max(cfg.Heartbeat, 0), time.Second)
+	cfg.MinLevel = cmp.Or(cfg.MinLevel, meta.MinLevel)
 	cfg.BlockBytes = cmp.Or(max(cfg.BlockBytes, 0), math.MaxInt32)
 	if cfg.Pins == nil {
 		cfg.Pins = pinLimits(conf.DefaultBE())
@@ -416,7 +419,7 @@ func (n *Node) registerAs(ctx context.Context, change func(*fepb.RegisterRequest
 		r.Replicas, r.Durable = replicaStates(n.Engine.Replicas()), n.durable()
 	}
 	change(r)
-	reply, err := n.askToRegister(ctx, r)
+	reply, err := n.registerAtFloor(ctx, r)
 	if err == nil && reply.BootEpoch <= r.LastBootEpoch {
 		// A backend that a recovery forgot has joined as a new one. Only a known one continues its directories' boot epoch.
 		rand.Read(r.RequestId)

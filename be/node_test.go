@@ -78,6 +78,11 @@ func newFrontend(t testing.TB, log [][]byte) *frontend {
 		}
 		f.apply(b, c)
 	}
+	if len(log) == 0 {
+		if _, err := f.Propose(t.Context(), &meta.RaiseFeatureLevel{Level: meta.MinLevel}); err != nil {
+			t.Fatal(err)
+		}
+	}
 	pool := f.pool()
 	pool.Self().Become(func() (id peer.Identity) {
 		f.View(func(st *meta.State) {

@@ -180,6 +180,8 @@ type Node struct {
 	failed chan error
 	// rootPasswordApplied is closed when applyRootPassword has ended.
 	rootPasswordApplied chan struct{}
+	// belowFloor names a node that keeps the metadata below the floor, and is nil if none does.
+	belowFloor atomic.Pointer[string]
 	// abortStart ends the start, which may wait for others.
 	abortStart context.CancelCauseFunc
 }
@@ -258,6 +260,9 @@ func (n *Node) start(ctx context.Context) (err error) {
 		return err
 	}
 	if err := n.join(ctx); err != nil {
+		return err
+	}
+	if err := n.awaitFloor(ctx); err != nil {
 		return err
 	}
 	if err := n.register(ctx); err != nil {

@@ -61,6 +61,9 @@ func (s *readiness) ready() error {
 
 // waits is what this frontend waits for before it joins its cluster.
 func (n *Node) waits() string {
+	if why := n.belowFloor.Load(); why != nil {
+		return *why
+	}
 	text := n.members.Load().Waits()
 	if applied, last := n.Raft.AppliedIndex(), n.Raft.LastIndex(); applied < last {
 		text += fmt.Sprintf(" (%d of %d log entries)", applied, last)

@@ -1,6 +1,7 @@
 package meta
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -129,7 +130,7 @@ func checkCommand(p *metapb.Command, t *commandType) error {
 	if change := p.GetSetGrants().GetChange(); change > uint32(GrantRemove) {
 		return fmt.Errorf("change %d of set_grants", change)
 	}
-	return checkLevel(p.GetRaiseFeatureLevel().GetLevel())
+	return cmp.Or(checkLevel(p.GetRaiseFeatureLevel().GetLevel()), checkLevel(p.GetRaiseToFloor().GetLevel()))
 }
 
 // newer reports whether a message has a field, at any depth, that a later build added. A

@@ -35,7 +35,7 @@ func golden(t *testing.T, path string) []byte {
 
 func TestEverySampleHasEveryCommand(t *testing.T) {
 	seen := map[string]bool{}
-	for _, c := range slices.Concat(samples(), level2Samples, replaceSamples(), indexSamples(), routineSamples(), claimSamples, lockSamples, accountSamples, quotaSamples, heldBackSamples, sizeSamples, coldSamples, folderSamples, siteSamples, ttlSamples, historySamples) {
+	for _, c := range slices.Concat(samples(), level2Samples, replaceSamples(), indexSamples(), routineSamples(), claimSamples, lockSamples, accountSamples, quotaSamples, heldBackSamples, sizeSamples, coldSamples, folderSamples, siteSamples, floorSamples, ttlSamples, historySamples) {
 		seen[CommandName(c)] = true
 	}
 	fields := (&metapb.Command{}).ProtoReflect().Descriptor().Oneofs().ByName("body").Fields()
@@ -169,6 +169,9 @@ func TestNewerCommandsAreRefused(t *testing.T) {
 			table := &metapb.Table{}
 			table.ProtoReflect().SetUnknown([]byte{5 << 3, 1, 0xc0, 0x3e, 1})
 			p.Body = &metapb.Command_CreateTable{CreateTable: &metapb.CreateTable{Table: table}}
+		}),
+		"floor": newer(func(p *metapb.Command) {
+			p.Body = &metapb.Command_RaiseToFloor{RaiseToFloor: &metapb.RaiseToFloor{Level: FeatureLevel + 1}}
 		}),
 		"feature level": newer(func(p *metapb.Command) {
 			p.Body = &metapb.Command_RaiseFeatureLevel{RaiseFeatureLevel: &metapb.RaiseFeatureLevel{Level: FeatureLevel + 1}}

@@ -62,7 +62,7 @@ func (c *RegisterBackend) apply(s *State) (Result, error) {
 	if c.UUID == "" {
 		return Result{}, doriserr.New(doriserr.Conflict, "a backend needs the UUID of its directories to register")
 	}
-	if err := s.admits(c.Version, c.FeatureLevel); err != nil {
+	if err := s.Admits(c.Version, c.FeatureLevel); err != nil {
 		return Result{}, err
 	}
 	old := s.BackendByUUID(c.UUID)

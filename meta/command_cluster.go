@@ -12,6 +12,7 @@ var clusterCommands = []*commandType{
 	define[*SetGlobalVar]("set_global_var", inStatement|changesCatalog),
 	define[*SetConfig]("set_config", inStatement|changesCatalog),
 	define[*RaiseFeatureLevel]("raise_feature_level", changesCatalog),
+	define[*RaiseToFloor]("raise_to_floor", changesCatalog),
 	define[*CompareState]("compare_state", 0),
 }
 
@@ -92,6 +93,23 @@ func (c *RaiseFeatureLevel) apply(s *State) (Result, error) {
 		s.featureLevel = c.Level
 		s.readLimits()
 	}
+	return Result{}, nil
+}
+
+// RaiseToFloor takes old metadata to the level from which a build serves. Unlike RaiseFeatureLevel, it waits neither
+// for absent nodes nor for hold_feature_level, since the cluster serves nobody until then.
+// An absent node is refused when it returns with a build that does not know the level.
+type RaiseToFloor struct {
+	Level uint32
+}
+
+func (c *RaiseToFloor) apply(s *State) (Result, error) {
+	if c.Level <= s.featureLevel {
+		return Result{}, nil
+	}
+	s.featureLevel = c.Level
+	s.readLimits()
+	s.forgetAllSeries()
 	return Result{}, nil
 }
 

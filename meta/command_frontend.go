@@ -26,7 +26,7 @@ func (c *RegisterFrontend) apply(s *State) (Result, error) {
 		return Result{}, doriserr.New(doriserr.StaleEpoch,
 			"frontend %s has registered in boot epoch %d, this is %d: its meta_dir is an older copy, or another process uses a copy; empty it to join as a new frontend", fe.ID, old.BootEpoch, fe.BootEpoch)
 	}
-	if err := s.admits(fe.Version, fe.FeatureLevel); err != nil {
+	if err := s.Admits(fe.Version, fe.FeatureLevel); err != nil {
 		return Result{}, err
 	}
 	fe.Number = 0

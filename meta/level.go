@@ -110,6 +110,10 @@ import (
 //   - all nodes have a cluster token and encrypt, and backends check where a login comes from.
 var FeatureLevel = 8 + uint32(len(trial))
 
+// MinLevel is the floor: the lowest feature level at which this build serves. A node waits until older metadata
+// has been raised to it (RaiseToFloor), so only Apply, which replays old logs, meets a lower one.
+const MinLevel = 7
+
 // LostWALLevel is the feature level from which a running backend can report that the only WAL of a group is gone.
 const LostWALLevel = 8
 
@@ -167,9 +171,15 @@ func checkLevel(level uint32) error {
 	return nil
 }
 
-// admits refuses a node whose build does not know what the cluster uses. known is its
+// BelowFloor says why a node with this floor serves nothing in a cluster at this level, and what to do.
+func BelowFloor(level, floor uint32) string {
+	return fmt.Sprintf("the cluster is at feature level %d, and this build serves only from level %d on: "+
+		"stop all nodes and upgrade them together, or go back to the earlier release on this node", level, floor)
+}
+
+// Admits refuses a node whose build does not know what the cluster uses. known is its
 // newest level.
-func (s *State) admits(version string, known uint32) error {
+func (s *State) Admits(version string, known uint32) error {
 	if known = max(known, 1); known < s.featureLevel {
 		return doriserr.New(doriserr.Conflict, "this cluster uses features of level %d, build %s knows up to %d: start a newer one", s.featureLevel, version, known)
 	}

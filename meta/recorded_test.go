@@ -175,6 +175,7 @@ func recordLogs(t *testing.T) {
 	logs = append(logs, walkExemptions(t)...)
 	logs = append(logs, seriesLog(t), walkPartial(t), readingLog(t))
 	logs = append(logs, walkChunks(t), walkEndedLogins(t))
+	logs = append(logs, walkFloor(t).log)
 	for _, log := range append(logs, level3Logs(t)...) {
 		b := binary.AppendUvarint(nil, uint64(len(log)))
 		for _, data := range log {

@@ -27,6 +27,16 @@ func (s *State) forgetSeries(t *Table, x *txn.Txn, parts []txn.PartitionCommit) 
 	s.putKept(&next)
 }
 
+// forgetAllSeries raises the epoch of each table of series. Without the rule of forgetSeries, that was left to
+// the frontend of a DELETE, which may have died first. A needless epoch costs one row for each series.
+func (s *State) forgetAllSeries() {
+	for _, t := range s.Tables(0) {
+		if t.HoldsSeries() {
+			_, _ = (&RaiseTableEpoch{TableID: t.ID}).apply(s) // it refuses only a table that is not live
+		}
+	}
+}
+
 // KeepsLabels reports whether the labels that arrive during an overwrite of t wait for its end, and so are kept.
 func (t *Table) KeepsLabels(featureLevel uint32) bool {
 	return featureLevel >= SeriesEpochLevel && t.HoldsSeries() && t.Keys == DuplicateKeys

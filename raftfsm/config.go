@@ -49,8 +49,10 @@ type Config struct {
 	Missing func() string
 	// ClusterConfig are the cluster-wide keys (meta.ConfigKeys) of a new cluster.
 	ClusterConfig map[string]string
-	// FeatureLevel is that of a new cluster, which has no older build to go back to; 0 is 1.
+	// FeatureLevel is that of a new cluster, which has no older build to go back to; 0 is MinLevel.
 	FeatureLevel uint32
+	// MinLevel is the floor; 0 is meta.MinLevel. Tests stand in for other builds by it.
+	MinLevel uint32
 	// Logger is required.
 	Logger *slog.Logger
 	// InMemory keeps everything in memory, for tests.
@@ -123,6 +125,8 @@ func (c Config) withDefaults() Config {
 	fill(&c.TrailingEntries, d.TrailingEntries)
 	fill(&c.SnapshotBytes, d.SnapshotBytes)
 	fill(&c.SnapshotInterval, d.SnapshotInterval)
+	fill(&c.MinLevel, meta.MinLevel)
+	fill(&c.FeatureLevel, c.MinLevel)
 	fill(&c.startSilence, startSilence)
 	if c.Memory == nil {
 		c.Memory = &Memory{Log: raft.NewInmemStore(), Snapshots: raft.NewInmemSnapshotStore()}

@@ -3,7 +3,7 @@
 //
 // Where to start: node.go (Config, Open), propose.go (the three answers), read.go (who may answer
 // for the cluster), fsm.go (what raft calls), transport.go (what members say to each other),
-// leader.go (terms and duties), watch.go (the watchdog of the store), identity.go (what a data
+// leader.go (terms and duties), floor.go (old metadata), watch.go (the watchdog of the store), identity.go (what a data
 // directory remembers of itself), survey.go (damaged files), loss.go (older copies).
 //
 // What holds:

@@ -132,7 +132,7 @@ func TestTheFirstByNameLeads(t *testing.T) {
 		defer g.close(t)
 		names := []string{"fe-2", "fe-1", "fe-0"}
 		for i, n := range g.nodes {
-			propose(t, g.nodes[0], &meta.RegisterFrontend{Frontend: meta.Frontend{ID: n.ID(), Host: names[i], RaftAddr: names[i] + ":9010", RPCAddr: names[i] + ":9020", BootEpoch: 1}})
+			propose(t, g.nodes[0], &meta.RegisterFrontend{Frontend: meta.Frontend{ID: n.ID(), Host: names[i], RaftAddr: names[i] + ":9010", RPCAddr: names[i] + ":9020", BootEpoch: 1, FeatureLevel: meta.MinLevel}})
 		}
 		time.Sleep(2 * aliveFor)
 		for _, step := range []struct{ from, to int }{{0, 2}, {2, 1}, {1, 2}} {
@@ -366,7 +366,7 @@ func TestADroppedOneDoesNotLead(t *testing.T) {
 		defer g.close(t)
 		names := []string{"fe-1", "fe-2", "fe-0"}
 		for i, n := range g.nodes {
-			propose(t, g.nodes[0], &meta.RegisterFrontend{Frontend: meta.Frontend{ID: n.ID(), Host: names[i], RaftAddr: names[i] + ":9010", RPCAddr: names[i] + ":9020", BootEpoch: 1}})
+			propose(t, g.nodes[0], &meta.RegisterFrontend{Frontend: meta.Frontend{ID: n.ID(), Host: names[i], RaftAddr: names[i] + ":9010", RPCAddr: names[i] + ":9020", BootEpoch: 1, FeatureLevel: meta.MinLevel}})
 		}
 		propose(t, g.nodes[0], &meta.DropFrontend{ID: g.nodes[1].ID()})
 		time.Sleep(2 * aliveFor)

@@ -92,7 +92,7 @@ func (n *Node) lead() {
 // term continues.
 const retryPause = 50 * time.Millisecond
 
-// beginTerm waits until the State has all of earlier terms, then hands the
+// beginTerm waits until the State has all of earlier terms and is at the floor, then hands the
 // term out. It returns when that is done or the term ended.
 func (n *Node) beginTerm(ctx context.Context) {
 	for {
@@ -100,9 +100,13 @@ func (n *Node) beginTerm(ctx context.Context) {
 		n.noteRefusal(err)
 		if err == nil {
 			n.grants.inherit(n.Term(), n.hasLeases())
-			if err = n.initCluster(ctx); err == nil {
-				break
-			}
+			err = n.initCluster(ctx)
+		}
+		if err == nil {
+			err = n.awaitFloor(ctx)
+		}
+		if err == nil {
+			break
 		}
 		if ctx.Err() != nil || errors.Is(err, raft.ErrRaftShutdown) {
 			return

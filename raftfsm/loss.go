@@ -86,7 +86,7 @@ func (n *Node) Confirm() { n.confirmed.once.Do(func() { close(n.confirmed.done) 
 // needsConfirmation is false for the commands that a leader needs before a backend can report.
 func needsConfirmation(c meta.Command) bool {
 	switch c.(type) {
-	case *meta.InitCluster, *meta.RaiseFeatureLevel, *meta.RegisterFrontend, *meta.SetBackendAlive, *meta.Tick:
+	case *meta.InitCluster, *meta.RaiseFeatureLevel, *meta.RaiseToFloor, *meta.RegisterFrontend, *meta.SetBackendAlive, *meta.Tick:
 		return false
 	}
 	return true

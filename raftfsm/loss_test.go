@@ -63,7 +63,7 @@ func TestCommandsWaitForABackend(t *testing.T) {
 				return n
 			}
 			n := open()
-			be := propose(t, n, &meta.RegisterBackend{UUID: "u", Host: "h", HeartbeatPort: 1})
+			be := propose(t, n, &meta.RegisterBackend{UUID: "u", Host: "h", HeartbeatPort: 1, FeatureLevel: meta.MinLevel})
 			mustClose(t, n)
 			n = open()
 			defer mustClose(t, n)
@@ -99,7 +99,7 @@ func TestASuccessorWaitsUnlessALeaderWasConfirmed(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			g := newGroup(t, 3, func(c *Config) { c.AwaitBackend = true })
 			defer g.close(t)
-			propose(t, g.nodes[0], &meta.RegisterBackend{UUID: "u", Host: "h", HeartbeatPort: 1})
+			propose(t, g.nodes[0], &meta.RegisterBackend{UUID: "u", Host: "h", HeartbeatPort: 1, FeatureLevel: meta.MinLevel})
 			time.Sleep(time.Second)
 			for _, n := range g.nodes {
 				mustClose(t, n)

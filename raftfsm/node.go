@@ -45,6 +45,8 @@ type Node struct {
 	opened time.Time
 	// leading is whether raft says that this node leads, from when it runs on.
 	leading atomic.Bool
+	// leadsBelowFloor is what LeadsBelowFloor reports.
+	leadsBelowFloor atomic.Bool
 	// handingOver counts the handovers under way, during which nothing is proposed.
 	handingOver atomic.Int32
 	// refusedSince is when raft began to refuse entries for a handover that has ended, or nil.

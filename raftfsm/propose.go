@@ -1,6 +1,7 @@
 package raftfsm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,8 +54,8 @@ func (n *Node) ProposeAndBegin(ctx context.Context, c meta.Command, next *meta.B
 	var early error
 	var shares bool
 	n.View(func(st *meta.State) { level, early, shares = st.FeatureLevel(), st.MayPropose(c), st.MayShareEntry(c) })
-	if early != nil {
-		return meta.Result{}, early
+	if err := cmp.Or(n.checkFloor(level, c), early); err != nil {
+		return meta.Result{}, err
 	}
 	if n.cfg.Reserve != nil {
 		done, err := n.cfg.Reserve(ctx, c)
@@ -216,6 +217,14 @@ func (n *Node) initCluster(ctx context.Context) error {
 	if known {
 		return nil
 	}
+	level := n.cfg.FeatureLevel
+	if n.cfg.ClusterConfig[meta.ConfigHoldLevel] == "true" {
+		level = n.cfg.MinLevel
+	}
+	// The level comes first, so that no new cluster looks like an old one. Blocked means that a recovery has kept older nodes.
+	if _, err := n.Propose(ctx, &meta.RaiseFeatureLevel{Level: level}); err != nil && !doriserr.Is(err, doriserr.Blocked) {
+		return fmt.Errorf("cannot set the feature level: %w", err)
+	}
 	id := n.dir.identity().ClusterID
 	if id == "" { // a founder of an earlier build was stopped before this
 		id = uuid.NewString()
@@ -223,13 +232,6 @@ func (n *Node) initCluster(ctx context.Context) error {
 	c := &meta.InitCluster{ClusterID: id, MetaEpoch: max(epoch, 1), Config: n.cfg.ClusterConfig}
 	if _, err := n.Propose(ctx, c); err != nil {
 		return fmt.Errorf("cannot set the cluster id: %w", err)
-	}
-	if n.cfg.FeatureLevel <= 1 {
-		return nil
-	}
-	// Blocked means that the configuration holds the level.
-	if _, err := n.Propose(ctx, &meta.RaiseFeatureLevel{Level: n.cfg.FeatureLevel}); err != nil && !doriserr.Is(err, doriserr.Blocked) {
-		return fmt.Errorf("cannot set the feature level: %w", err)
 	}
 	return nil
 }

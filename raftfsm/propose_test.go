@@ -41,7 +41,7 @@ func TestCommandsHaveTheClustersLevel(t *testing.T) {
 }
 
 func TestFeatureLevelOfANewCluster(t *testing.T) {
-	for hold, want := range map[string]uint32{"false": meta.FeatureLevel, "true": 1} {
+	for hold, want := range map[string]uint32{"false": meta.FeatureLevel, "true": meta.MinLevel} {
 		synctest.Test(t, func(t *testing.T) {
 			g := newGroup(t, 1, func(c *Config) {
 				c.FeatureLevel, c.ClusterConfig = meta.FeatureLevel, map[string]string{meta.ConfigHoldLevel: hold}

@@ -14,7 +14,7 @@ func TestRecover(t *testing.T) {
 	n := mustOpen(t, dir, nil)
 	leads(t, n)
 	for _, id := range []string{n.ID(), "lost"} {
-		propose(t, n, &meta.RegisterFrontend{Frontend: meta.Frontend{ID: id, RaftAddr: id + ":1"}})
+		propose(t, n, &meta.RegisterFrontend{Frontend: meta.Frontend{ID: id, RaftAddr: id + ":1", FeatureLevel: meta.MinLevel}})
 	}
 	propose(t, n, &meta.CreateDatabase{Name: "snapshot"})
 	if err := n.snapshot(t.Context()); err != nil {

@@ -97,6 +97,15 @@ func call[Q, R any](ctx context.Context, b *Backends, be *meta.Backend, method f
 	return reply, doriserr.FromStatus(err)
 }
 
+// Answers reports whether a BE serves calls, whatever the metadata says of it.
+func (b *Backends) Answers(ctx context.Context, be *meta.Backend) bool {
+	c, err := b.Dial(be)
+	if err == nil {
+		_, err = c.Status(ctx, &bepb.StatusRequest{Ping: true})
+	}
+	return err == nil
+}
+
 // Load gives a load to a BE and waits for its answer. NotAdmitted means that the BE
 // never got it.
 func (b *Backends) Load(ctx context.Context, be *meta.Backend, item *bepb.LoadItem) (*bepb.LoadReply, error) {

@@ -23,6 +23,7 @@ import (
 type Node interface {
 	ID() string
 	BootEpoch() uint64
+	MinLevel() uint32
 	Membership() raftfsm.Membership
 	Promise(cluster, founder string) error
 	Retract(cluster string) error
@@ -196,7 +197,7 @@ func (m *Members) dropped(id string) (dropped bool) {
 func (m *Members) self() *fepb.StatusReply {
 	return &fepb.StatusReply{
 		ServerId: m.cfg.Node.ID(), RaftAddr: m.cfg.Self.RaftAddr, RpcAddr: m.cfg.Self.RPCAddr, Applied: m.cfg.Node.AppliedIndex(), StartedMs: m.begun.UnixMilli(),
-		FlightPort: int32(m.cfg.FlightPort), Site: m.cfg.Site,
+		FlightPort: int32(m.cfg.FlightPort), Site: m.cfg.Site, MinLevel: m.cfg.Node.MinLevel(),
 	}
 }
 
@@ -250,6 +251,27 @@ func (m *Members) Minority() (up int, silent []string) {
 		silent = slices.Sorted(slices.Values(m.silentSeeds))
 	}
 	return up, silent
+}
+
+// Older asks the other frontends of this cluster, and returns those whose build has a lower floor than this one's.
+// enough says that a majority of the voters has answered with a build that has not.
+func (m *Members) Older(ctx context.Context) (older []*Seen, enough bool) {
+	node := m.cfg.Node
+	found, _ := m.poll(ctx)
+	found[node.ID()] = &Seen{StatusReply: m.self()}
+	voters, newer := 0, 0
+	for _, r := range node.Members() {
+		s := found[r.ID]
+		if s != nil && s.MinLevel < node.MinLevel() {
+			older = append(older, s)
+		} else if s != nil && r.Voter {
+			newer++
+		}
+		if r.Voter {
+			voters++
+		}
+	}
+	return older, newer > voters/2
 }
 
 // Votes reports whether a frontend has a vote.

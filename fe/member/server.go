@@ -30,7 +30,7 @@ func (s *Server) Status(_ context.Context, r *fepb.StatusRequest) (*fepb.StatusR
 	reply.ClusterId, reply.Founder, reply.Member, reply.Expected = is.Cluster, is.Founder, is.Member, int32(cfg.Expected)
 	reply.Leader, reply.LeaderAddr, reply.Term, reply.Dropped = cfg.Node.Leader(), s.m.LeaderAddr(), cfg.Node.Term(), s.m.dropped(r.ServerId)
 	var recorded *meta.Frontend
-	cfg.Node.View(func(st *meta.State) { recorded = st.Frontend(r.ServerId) })
+	cfg.Node.View(func(st *meta.State) { recorded, reply.FeatureLevel = st.Frontend(r.ServerId), st.FeatureLevel() })
 	if recorded != nil {
 		reply.BootEpoch = recorded.BootEpoch
 		s.m.calledFrom(recorded, r.RpcAddr)

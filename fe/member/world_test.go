@@ -123,7 +123,7 @@ func (f *frontend) start() {
 	}
 	members = New(Config{
 		Node: f.node, Dial: f.w.dial, Seeds: f.seeds, Expected: f.expected, Resolve: f.w.resolve, Heard: f.heard, NewCluster: f.newOne, Logger: log,
-		Self: meta.Frontend{ID: f.node.ID(), Host: f.name, RaftAddr: f.name + ":2", RPCAddr: f.name + ":1", Observer: f.observer},
+		Self: meta.Frontend{ID: f.node.ID(), Host: f.name, RaftAddr: f.name + ":2", RPCAddr: f.name + ":1", Observer: f.observer, FeatureLevel: meta.FeatureLevel},
 	})
 	close(known)
 	f.w.mu.Lock()

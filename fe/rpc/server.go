@@ -330,6 +330,11 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 	if err := checkIncarnation(be, r); err != nil {
 		return nil, s.refuse(ctx, err)
 	}
+	var tooOld error // it was out of reach while the level rose to the floor
+	s.node.View(func(st *meta.State) { tooOld = st.Admits(be.Version, be.FeatureLevel) })
+	if tooOld != nil {
+		return nil, s.refuse(ctx, doriserr.New(doriserr.StaleEpoch, "%s", tooOld))
+	}
 	last := s.cfg.Reports.NoteBeat(be.ID, reports.Beat{
 		At: time.Now(), BootEpoch: r.BootEpoch, AvailBytes: r.AvailBytes, TotalBytes: r.TotalBytes,
 		FailedRoots: r.FailedRoots, Stopping: r.Stopping, Wall: time.UnixMilli(r.WallMs),

@@ -375,3 +375,16 @@ func TestLeave(t *testing.T) {
 		t.Errorf("a backend that has left: %v", r)
 	}
 }
+
+// A backend that was out of reach while the level rose to the floor ends at its next heartbeat.
+func TestABackendBelowTheFloorIsRefused(t *testing.T) {
+	for level, refused := range map[uint32]bool{meta.MinLevel - 1: true, meta.MinLevel: false} {
+		n := newNode(t)
+		be := n.do(&meta.RegisterBackend{UUID: "u", Host: "h", FeatureLevel: level})
+		n.do(&meta.RaiseToFloor{Level: meta.MinLevel})
+		_, err := newServer(n).Heartbeat(t.Context(), &fepb.HeartbeatRequest{BackendId: be.ID, BootEpoch: be.BootEpoch})
+		if err = doriserr.FromStatus(err); (err != nil) != refused || refused && !doriserr.Is(err, doriserr.StaleEpoch) {
+			t.Errorf("a backend of level %d gets %v", level, err)
+		}
+	}
+}

@@ -145,6 +145,11 @@ var mutations = []mutation{
 	{"feature-levels: who knows less is not admitted", "meta/level.go", `known < s.featureLevel`, `false`, "meta", "TestWhoKnowsLessIsNotAdmitted"},
 	{"feature-levels: all frontends know a level before it is used", "meta/level.go", `max(f.FeatureLevel, 1) < level && !f.Expected()`, `false`, "fe", "TestLevelIsRaised"},
 	{"feature-levels: Apply decides as earlier builds do", "meta/command_frontend.go", `if fe.Number = s.freeNumber(); fe.Number == 0 {`, `if fe.Number = s.freeNumber() + 1; fe.Number == 0 {`, "meta", "TestRecordedLogs"},
+	{"the-floor: a leader below it does nothing else", "raftfsm/floor.go", `level < n.cfg.MinLevel {`, `false {`, "raftfsm", "TestALeaderBelowTheFloorOnlyRaisesTheLevel"},
+	{"the-floor: backends forget their series", "meta/command_cluster.go", `	s.forgetAllSeries()`, ``, "meta", "TestTheFloorWaitsForNobody"},
+	{"the-floor: an older frontend leads", "fe/floor.go", `members.Votes(f.ServerId) &&`, `false &&`, "test/sim", "TestAPartlyUpgradedClusterStaysBelowTheFloor"},
+	{"the-floor: not while an older backend runs", "fe/floor.go", `older = n.runningBackends(ctx)`, ``, "test/sim", "TestRunningBackendsKeepTheClusterBelowTheFloor"},
+	{"the-floor: an older backend ends afterwards", "fe/rpc/server.go", `tooOld != nil {`, `false && tooOld != nil {`, "fe/rpc", "TestABackendBelowTheFloorIsRefused"},
 	{"feature-levels: who is alone with its state stops", "raftfsm/compare.go", `bytes.Equal(sum, most)`, `bytes.Equal(sum, sum)`, "raftfsm", "TestStatesAreCompared"},
 
 	{"pure-apply: fe.conf counts at the founding", "meta/command_cluster.go", `if s.clusterID != "" {`, `if false {`, "meta", "TestInitClusterIsOnce"},

@@ -897,9 +897,13 @@ type StatusReply struct {
 	CallerTerm    uint64 `protobuf:"varint,15,opt,name=caller_term,json=callerTerm,proto3" json:"caller_term,omitempty"`
 	CallerApplied uint64 `protobuf:"varint,16,opt,name=caller_applied,json=callerApplied,proto3" json:"caller_applied,omitempty"`
 	// Its port of Arrow Flight SQL, 0 if it has none.
-	FlightPort    int32           `protobuf:"varint,17,opt,name=flight_port,json=flightPort,proto3" json:"flight_port,omitempty"`
-	Site          *Site           `protobuf:"bytes,18,opt,name=site,proto3" json:"site,omitempty"`
-	Health        *FrontendHealth `protobuf:"bytes,19,opt,name=health,proto3" json:"health,omitempty"`
+	FlightPort int32           `protobuf:"varint,17,opt,name=flight_port,json=flightPort,proto3" json:"flight_port,omitempty"`
+	Site       *Site           `protobuf:"bytes,18,opt,name=site,proto3" json:"site,omitempty"`
+	Health     *FrontendHealth `protobuf:"bytes,19,opt,name=health,proto3" json:"health,omitempty"`
+	// The lowest feature level at which its build serves, and the cluster's level as far as it has applied the log.
+	// Builds without a floor send neither.
+	MinLevel      uint32 `protobuf:"varint,20,opt,name=min_level,json=minLevel,proto3" json:"min_level,omitempty"`
+	FeatureLevel  uint32 `protobuf:"varint,21,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1065,6 +1069,20 @@ func (x *StatusReply) GetHealth() *FrontendHealth {
 		return x.Health
 	}
 	return nil
+}
+
+func (x *StatusReply) GetMinLevel() uint32 {
+	if x != nil {
+		return x.MinLevel
+	}
+	return 0
+}
+
+func (x *StatusReply) GetFeatureLevel() uint32 {
+	if x != nil {
+		return x.FeatureLevel
+	}
+	return 0
 }
 
 // FrontendHealth is what a frontend's own probes have found.
@@ -7790,7 +7808,7 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\tserver_id\x18\x01 \x01(\tR\bserverId\x124\n" +
 	"\x06health\x18\x02 \x01(\v2\x1c.dorisgo.fepb.FrontendHealthR\x06health\x12\x18\n" +
 	"\apadding\x18\x03 \x01(\fR\apadding\x12\x19\n" +
-	"\brpc_addr\x18\x04 \x01(\tR\arpcAddr\"\xd5\x04\n" +
+	"\brpc_addr\x18\x04 \x01(\tR\arpcAddr\"\x97\x05\n" +
 	"\vStatusReply\x12\x1b\n" +
 	"\tserver_id\x18\x01 \x01(\tR\bserverId\x12\x1d\n" +
 	"\n" +
@@ -7817,7 +7835,9 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\vflight_port\x18\x11 \x01(\x05R\n" +
 	"flightPort\x12&\n" +
 	"\x04site\x18\x12 \x01(\v2\x12.dorisgo.fepb.SiteR\x04site\x124\n" +
-	"\x06health\x18\x13 \x01(\v2\x1c.dorisgo.fepb.FrontendHealthR\x06health\"\xe4\x03\n" +
+	"\x06health\x18\x13 \x01(\v2\x1c.dorisgo.fepb.FrontendHealthR\x06health\x12\x1b\n" +
+	"\tmin_level\x18\x14 \x01(\rR\bminLevel\x12#\n" +
+	"\rfeature_level\x18\x15 \x01(\rR\ffeatureLevel\"\xe4\x03\n" +
 	"\x0eFrontendHealth\x12\x16\n" +
 	"\x06usable\x18\x01 \x03(\x03R\x06usable\x12\x16\n" +
 	"\x06mutual\x18\x02 \x03(\x03R\x06mutual\x12(\n" +

@@ -68,6 +68,7 @@ type Command struct {
 	//	*Command_RegisterFrontend
 	//	*Command_DropFrontend
 	//	*Command_RaiseFeatureLevel
+	//	*Command_RaiseToFloor
 	//	*Command_BeginTxn
 	//	*Command_CommitTxn
 	//	*Command_FinishTwoPhase
@@ -484,6 +485,15 @@ func (x *Command) GetRaiseFeatureLevel() *RaiseFeatureLevel {
 	if x != nil {
 		if x, ok := x.Body.(*Command_RaiseFeatureLevel); ok {
 			return x.RaiseFeatureLevel
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetRaiseToFloor() *RaiseToFloor {
+	if x != nil {
+		if x, ok := x.Body.(*Command_RaiseToFloor); ok {
+			return x.RaiseToFloor
 		}
 	}
 	return nil
@@ -1202,6 +1212,10 @@ type Command_RaiseFeatureLevel struct {
 	RaiseFeatureLevel *RaiseFeatureLevel `protobuf:"bytes,31,opt,name=raise_feature_level,json=raiseFeatureLevel,proto3,oneof"`
 }
 
+type Command_RaiseToFloor struct {
+	RaiseToFloor *RaiseToFloor `protobuf:"bytes,56,opt,name=raise_to_floor,json=raiseToFloor,proto3,oneof"`
+}
+
 type Command_BeginTxn struct {
 	BeginTxn *BeginTxn `protobuf:"bytes,32,opt,name=begin_txn,json=beginTxn,proto3,oneof"`
 }
@@ -1523,6 +1537,8 @@ func (*Command_RegisterFrontend) isCommand_Body() {}
 func (*Command_DropFrontend) isCommand_Body() {}
 
 func (*Command_RaiseFeatureLevel) isCommand_Body() {}
+
+func (*Command_RaiseToFloor) isCommand_Body() {}
 
 func (*Command_BeginTxn) isCommand_Body() {}
 
@@ -5780,6 +5796,50 @@ func (x *RaiseFeatureLevel) GetLevel() uint32 {
 	return 0
 }
 
+type RaiseToFloor struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Level         uint32                 `protobuf:"varint,1,opt,name=level,proto3" json:"level,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RaiseToFloor) Reset() {
+	*x = RaiseToFloor{}
+	mi := &file_metapb_command_proto_msgTypes[66]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RaiseToFloor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RaiseToFloor) ProtoMessage() {}
+
+func (x *RaiseToFloor) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_command_proto_msgTypes[66]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RaiseToFloor.ProtoReflect.Descriptor instead.
+func (*RaiseToFloor) Descriptor() ([]byte, []int) {
+	return file_metapb_command_proto_rawDescGZIP(), []int{66}
+}
+
+func (x *RaiseToFloor) GetLevel() uint32 {
+	if x != nil {
+		return x.Level
+	}
+	return 0
+}
+
 // Every frontend hashes its state after this command.
 type CompareState struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5789,7 +5849,7 @@ type CompareState struct {
 
 func (x *CompareState) Reset() {
 	*x = CompareState{}
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5801,7 +5861,7 @@ func (x *CompareState) String() string {
 func (*CompareState) ProtoMessage() {}
 
 func (x *CompareState) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[66]
+	mi := &file_metapb_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5814,7 +5874,7 @@ func (x *CompareState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareState.ProtoReflect.Descriptor instead.
 func (*CompareState) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{66}
+	return file_metapb_command_proto_rawDescGZIP(), []int{67}
 }
 
 type BeginTxn struct {
@@ -5838,7 +5898,7 @@ type BeginTxn struct {
 
 func (x *BeginTxn) Reset() {
 	*x = BeginTxn{}
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5850,7 +5910,7 @@ func (x *BeginTxn) String() string {
 func (*BeginTxn) ProtoMessage() {}
 
 func (x *BeginTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[67]
+	mi := &file_metapb_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5863,7 +5923,7 @@ func (x *BeginTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginTxn.ProtoReflect.Descriptor instead.
 func (*BeginTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{67}
+	return file_metapb_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *BeginTxn) GetDbId() int64 {
@@ -5995,7 +6055,7 @@ type CommitTxn struct {
 
 func (x *CommitTxn) Reset() {
 	*x = CommitTxn{}
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6007,7 +6067,7 @@ func (x *CommitTxn) String() string {
 func (*CommitTxn) ProtoMessage() {}
 
 func (x *CommitTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[68]
+	mi := &file_metapb_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6020,7 +6080,7 @@ func (x *CommitTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitTxn.ProtoReflect.Descriptor instead.
 func (*CommitTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{68}
+	return file_metapb_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *CommitTxn) GetTxnId() int64 {
@@ -6208,7 +6268,7 @@ type Deletion struct {
 
 func (x *Deletion) Reset() {
 	*x = Deletion{}
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6220,7 +6280,7 @@ func (x *Deletion) String() string {
 func (*Deletion) ProtoMessage() {}
 
 func (x *Deletion) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[69]
+	mi := &file_metapb_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6233,7 +6293,7 @@ func (x *Deletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deletion.ProtoReflect.Descriptor instead.
 func (*Deletion) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{69}
+	return file_metapb_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Deletion) GetTableId() int64 {
@@ -6271,7 +6331,7 @@ type Draft struct {
 
 func (x *Draft) Reset() {
 	*x = Draft{}
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6283,7 +6343,7 @@ func (x *Draft) String() string {
 func (*Draft) ProtoMessage() {}
 
 func (x *Draft) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[70]
+	mi := &file_metapb_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6296,7 +6356,7 @@ func (x *Draft) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Draft.ProtoReflect.Descriptor instead.
 func (*Draft) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{70}
+	return file_metapb_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Draft) GetId() int64 {
@@ -6380,7 +6440,7 @@ type Naming struct {
 
 func (x *Naming) Reset() {
 	*x = Naming{}
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6392,7 +6452,7 @@ func (x *Naming) String() string {
 func (*Naming) ProtoMessage() {}
 
 func (x *Naming) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[71]
+	mi := &file_metapb_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6405,7 +6465,7 @@ func (x *Naming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Naming.ProtoReflect.Descriptor instead.
 func (*Naming) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{71}
+	return file_metapb_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Naming) GetRequestId() []byte {
@@ -6441,7 +6501,7 @@ type FinishTwoPhase struct {
 
 func (x *FinishTwoPhase) Reset() {
 	*x = FinishTwoPhase{}
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6453,7 +6513,7 @@ func (x *FinishTwoPhase) String() string {
 func (*FinishTwoPhase) ProtoMessage() {}
 
 func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[72]
+	mi := &file_metapb_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6466,7 +6526,7 @@ func (x *FinishTwoPhase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishTwoPhase.ProtoReflect.Descriptor instead.
 func (*FinishTwoPhase) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{72}
+	return file_metapb_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *FinishTwoPhase) GetDbId() int64 {
@@ -6509,7 +6569,7 @@ type AbortTxn struct {
 
 func (x *AbortTxn) Reset() {
 	*x = AbortTxn{}
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6521,7 +6581,7 @@ func (x *AbortTxn) String() string {
 func (*AbortTxn) ProtoMessage() {}
 
 func (x *AbortTxn) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[73]
+	mi := &file_metapb_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6534,7 +6594,7 @@ func (x *AbortTxn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbortTxn.ProtoReflect.Descriptor instead.
 func (*AbortTxn) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{73}
+	return file_metapb_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *AbortTxn) GetTxnId() int64 {
@@ -6579,7 +6639,7 @@ type TakeOver struct {
 
 func (x *TakeOver) Reset() {
 	*x = TakeOver{}
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6591,7 +6651,7 @@ func (x *TakeOver) String() string {
 func (*TakeOver) ProtoMessage() {}
 
 func (x *TakeOver) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[74]
+	mi := &file_metapb_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6604,7 +6664,7 @@ func (x *TakeOver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOver.ProtoReflect.Descriptor instead.
 func (*TakeOver) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{74}
+	return file_metapb_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *TakeOver) GetTxnId() int64 {
@@ -6655,7 +6715,7 @@ type BuryGroup struct {
 
 func (x *BuryGroup) Reset() {
 	*x = BuryGroup{}
-	mi := &file_metapb_command_proto_msgTypes[75]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6667,7 +6727,7 @@ func (x *BuryGroup) String() string {
 func (*BuryGroup) ProtoMessage() {}
 
 func (x *BuryGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[75]
+	mi := &file_metapb_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6680,7 +6740,7 @@ func (x *BuryGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuryGroup.ProtoReflect.Descriptor instead.
 func (*BuryGroup) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{75}
+	return file_metapb_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *BuryGroup) GetDbId() int64 {
@@ -6728,7 +6788,7 @@ type PublishDone struct {
 
 func (x *PublishDone) Reset() {
 	*x = PublishDone{}
-	mi := &file_metapb_command_proto_msgTypes[76]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6740,7 +6800,7 @@ func (x *PublishDone) String() string {
 func (*PublishDone) ProtoMessage() {}
 
 func (x *PublishDone) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[76]
+	mi := &file_metapb_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6753,7 +6813,7 @@ func (x *PublishDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishDone.ProtoReflect.Descriptor instead.
 func (*PublishDone) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{76}
+	return file_metapb_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *PublishDone) GetTxnId() int64 {
@@ -6781,7 +6841,7 @@ type ReleaseGroups struct {
 
 func (x *ReleaseGroups) Reset() {
 	*x = ReleaseGroups{}
-	mi := &file_metapb_command_proto_msgTypes[77]
+	mi := &file_metapb_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6793,7 +6853,7 @@ func (x *ReleaseGroups) String() string {
 func (*ReleaseGroups) ProtoMessage() {}
 
 func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[77]
+	mi := &file_metapb_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6806,7 +6866,7 @@ func (x *ReleaseGroups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseGroups.ProtoReflect.Descriptor instead.
 func (*ReleaseGroups) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{77}
+	return file_metapb_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ReleaseGroups) GetBackendId() int64 {
@@ -6839,7 +6899,7 @@ type ReleaseLost struct {
 
 func (x *ReleaseLost) Reset() {
 	*x = ReleaseLost{}
-	mi := &file_metapb_command_proto_msgTypes[78]
+	mi := &file_metapb_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6851,7 +6911,7 @@ func (x *ReleaseLost) String() string {
 func (*ReleaseLost) ProtoMessage() {}
 
 func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[78]
+	mi := &file_metapb_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6864,7 +6924,7 @@ func (x *ReleaseLost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseLost.ProtoReflect.Descriptor instead.
 func (*ReleaseLost) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{78}
+	return file_metapb_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ReleaseLost) GetTxnId() int64 {
@@ -6884,7 +6944,7 @@ type DurableVersion struct {
 
 func (x *DurableVersion) Reset() {
 	*x = DurableVersion{}
-	mi := &file_metapb_command_proto_msgTypes[79]
+	mi := &file_metapb_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6896,7 +6956,7 @@ func (x *DurableVersion) String() string {
 func (*DurableVersion) ProtoMessage() {}
 
 func (x *DurableVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[79]
+	mi := &file_metapb_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6909,7 +6969,7 @@ func (x *DurableVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DurableVersion.ProtoReflect.Descriptor instead.
 func (*DurableVersion) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{79}
+	return file_metapb_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *DurableVersion) GetPartitionId() int64 {
@@ -6938,7 +6998,7 @@ type ReportDurable struct {
 
 func (x *ReportDurable) Reset() {
 	*x = ReportDurable{}
-	mi := &file_metapb_command_proto_msgTypes[80]
+	mi := &file_metapb_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6950,7 +7010,7 @@ func (x *ReportDurable) String() string {
 func (*ReportDurable) ProtoMessage() {}
 
 func (x *ReportDurable) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[80]
+	mi := &file_metapb_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6963,7 +7023,7 @@ func (x *ReportDurable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportDurable.ProtoReflect.Descriptor instead.
 func (*ReportDurable) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{80}
+	return file_metapb_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ReportDurable) GetBackendId() int64 {
@@ -7010,7 +7070,7 @@ type ReportReplica struct {
 
 func (x *ReportReplica) Reset() {
 	*x = ReportReplica{}
-	mi := &file_metapb_command_proto_msgTypes[81]
+	mi := &file_metapb_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7022,7 +7082,7 @@ func (x *ReportReplica) String() string {
 func (*ReportReplica) ProtoMessage() {}
 
 func (x *ReportReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[81]
+	mi := &file_metapb_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7035,7 +7095,7 @@ func (x *ReportReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportReplica.ProtoReflect.Descriptor instead.
 func (*ReportReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{81}
+	return file_metapb_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ReportReplica) GetEvent() uint32 {
@@ -7104,7 +7164,7 @@ type AddReplica struct {
 
 func (x *AddReplica) Reset() {
 	*x = AddReplica{}
-	mi := &file_metapb_command_proto_msgTypes[82]
+	mi := &file_metapb_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7116,7 +7176,7 @@ func (x *AddReplica) String() string {
 func (*AddReplica) ProtoMessage() {}
 
 func (x *AddReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[82]
+	mi := &file_metapb_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7129,7 +7189,7 @@ func (x *AddReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReplica.ProtoReflect.Descriptor instead.
 func (*AddReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{82}
+	return file_metapb_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *AddReplica) GetTabletId() int64 {
@@ -7156,7 +7216,7 @@ type DropReplica struct {
 
 func (x *DropReplica) Reset() {
 	*x = DropReplica{}
-	mi := &file_metapb_command_proto_msgTypes[83]
+	mi := &file_metapb_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7168,7 +7228,7 @@ func (x *DropReplica) String() string {
 func (*DropReplica) ProtoMessage() {}
 
 func (x *DropReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[83]
+	mi := &file_metapb_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7181,7 +7241,7 @@ func (x *DropReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropReplica.ProtoReflect.Descriptor instead.
 func (*DropReplica) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{83}
+	return file_metapb_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *DropReplica) GetTabletId() int64 {
@@ -7210,7 +7270,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_metapb_command_proto_msgTypes[84]
+	mi := &file_metapb_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7222,7 +7282,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[84]
+	mi := &file_metapb_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7235,7 +7295,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{84}
+	return file_metapb_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Tick) GetDeltaMs() int64 {
@@ -7269,7 +7329,7 @@ type CleanLabel struct {
 
 func (x *CleanLabel) Reset() {
 	*x = CleanLabel{}
-	mi := &file_metapb_command_proto_msgTypes[85]
+	mi := &file_metapb_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7281,7 +7341,7 @@ func (x *CleanLabel) String() string {
 func (*CleanLabel) ProtoMessage() {}
 
 func (x *CleanLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[85]
+	mi := &file_metapb_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7294,7 +7354,7 @@ func (x *CleanLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CleanLabel.ProtoReflect.Descriptor instead.
 func (*CleanLabel) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{85}
+	return file_metapb_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *CleanLabel) GetDbId() int64 {
@@ -7327,7 +7387,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_metapb_command_proto_msgTypes[86]
+	mi := &file_metapb_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7339,7 +7399,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_command_proto_msgTypes[86]
+	mi := &file_metapb_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7352,7 +7412,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_metapb_command_proto_rawDescGZIP(), []int{86}
+	return file_metapb_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Result) GetIndex() uint64 {
@@ -7408,7 +7468,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xba5\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\x806\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -7452,7 +7512,8 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\fdrop_backend\x18\x1c \x01(\v2\x1b.dorisgo.metapb.DropBackendH\x00R\vdropBackend\x12O\n" +
 	"\x11register_frontend\x18\x1d \x01(\v2 .dorisgo.metapb.RegisterFrontendH\x00R\x10registerFrontend\x12C\n" +
 	"\rdrop_frontend\x18\x1e \x01(\v2\x1c.dorisgo.metapb.DropFrontendH\x00R\fdropFrontend\x12S\n" +
-	"\x13raise_feature_level\x18\x1f \x01(\v2!.dorisgo.metapb.RaiseFeatureLevelH\x00R\x11raiseFeatureLevel\x127\n" +
+	"\x13raise_feature_level\x18\x1f \x01(\v2!.dorisgo.metapb.RaiseFeatureLevelH\x00R\x11raiseFeatureLevel\x12D\n" +
+	"\x0eraise_to_floor\x188 \x01(\v2\x1c.dorisgo.metapb.RaiseToFloorH\x00R\fraiseToFloor\x127\n" +
 	"\tbegin_txn\x18  \x01(\v2\x18.dorisgo.metapb.BeginTxnH\x00R\bbeginTxn\x12:\n" +
 	"\n" +
 	"commit_txn\x18! \x01(\v2\x19.dorisgo.metapb.CommitTxnH\x00R\tcommitTxn\x12J\n" +
@@ -7861,6 +7922,8 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\fDropFrontend\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\")\n" +
 	"\x11RaiseFeatureLevel\x12\x14\n" +
+	"\x05level\x18\x01 \x01(\rR\x05level\"$\n" +
+	"\fRaiseToFloor\x12\x14\n" +
 	"\x05level\x18\x01 \x01(\rR\x05level\"\x0e\n" +
 	"\fCompareState\"\xc3\x03\n" +
 	"\bBeginTxn\x12\x13\n" +
@@ -8033,7 +8096,7 @@ func file_metapb_command_proto_rawDescGZIP() []byte {
 	return file_metapb_command_proto_rawDescData
 }
 
-var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
+var file_metapb_command_proto_msgTypes = make([]protoimpl.MessageInfo, 92)
 var file_metapb_command_proto_goTypes = []any{
 	(*Command)(nil),             // 0: dorisgo.metapb.Command
 	(*Request)(nil),             // 1: dorisgo.metapb.Request
@@ -8101,70 +8164,71 @@ var file_metapb_command_proto_goTypes = []any{
 	(*WholeTablet)(nil),         // 63: dorisgo.metapb.WholeTablet
 	(*DropFrontend)(nil),        // 64: dorisgo.metapb.DropFrontend
 	(*RaiseFeatureLevel)(nil),   // 65: dorisgo.metapb.RaiseFeatureLevel
-	(*CompareState)(nil),        // 66: dorisgo.metapb.CompareState
-	(*BeginTxn)(nil),            // 67: dorisgo.metapb.BeginTxn
-	(*CommitTxn)(nil),           // 68: dorisgo.metapb.CommitTxn
-	(*Deletion)(nil),            // 69: dorisgo.metapb.Deletion
-	(*Draft)(nil),               // 70: dorisgo.metapb.Draft
-	(*Naming)(nil),              // 71: dorisgo.metapb.Naming
-	(*FinishTwoPhase)(nil),      // 72: dorisgo.metapb.FinishTwoPhase
-	(*AbortTxn)(nil),            // 73: dorisgo.metapb.AbortTxn
-	(*TakeOver)(nil),            // 74: dorisgo.metapb.TakeOver
-	(*BuryGroup)(nil),           // 75: dorisgo.metapb.BuryGroup
-	(*PublishDone)(nil),         // 76: dorisgo.metapb.PublishDone
-	(*ReleaseGroups)(nil),       // 77: dorisgo.metapb.ReleaseGroups
-	(*ReleaseLost)(nil),         // 78: dorisgo.metapb.ReleaseLost
-	(*DurableVersion)(nil),      // 79: dorisgo.metapb.DurableVersion
-	(*ReportDurable)(nil),       // 80: dorisgo.metapb.ReportDurable
-	(*ReportReplica)(nil),       // 81: dorisgo.metapb.ReportReplica
-	(*AddReplica)(nil),          // 82: dorisgo.metapb.AddReplica
-	(*DropReplica)(nil),         // 83: dorisgo.metapb.DropReplica
-	(*Tick)(nil),                // 84: dorisgo.metapb.Tick
-	(*CleanLabel)(nil),          // 85: dorisgo.metapb.CleanLabel
-	(*Result)(nil),              // 86: dorisgo.metapb.Result
-	nil,                         // 87: dorisgo.metapb.InitCluster.ConfigEntry
-	nil,                         // 88: dorisgo.metapb.RecordSizes.CountedEntry
-	nil,                         // 89: dorisgo.metapb.RecordSizes.RefilledEntry
-	nil,                         // 90: dorisgo.metapb.CommitHistory.VersionsEntry
-	(*Repository)(nil),          // 91: dorisgo.metapb.Repository
-	(*DropRepository)(nil),      // 92: dorisgo.metapb.DropRepository
-	(*BackupJob)(nil),           // 93: dorisgo.metapb.BackupJob
-	(*EndBackupJob)(nil),        // 94: dorisgo.metapb.EndBackupJob
-	(*StageRestore)(nil),        // 95: dorisgo.metapb.StageRestore
-	(*CommitRestore)(nil),       // 96: dorisgo.metapb.CommitRestore
-	(*PutRoutineLoad)(nil),      // 97: dorisgo.metapb.PutRoutineLoad
-	(*SetRoutineState)(nil),     // 98: dorisgo.metapb.SetRoutineState
-	(*PutResource)(nil),         // 99: dorisgo.metapb.PutResource
-	(*DropResource)(nil),        // 100: dorisgo.metapb.DropResource
-	(*PutStoragePolicy)(nil),    // 101: dorisgo.metapb.PutStoragePolicy
-	(*DropStoragePolicy)(nil),   // 102: dorisgo.metapb.DropStoragePolicy
-	(*SetDatabasePolicy)(nil),   // 103: dorisgo.metapb.SetDatabasePolicy
-	(*MarkErased)(nil),          // 104: dorisgo.metapb.MarkErased
-	(*SetPartitionPolicy)(nil),  // 105: dorisgo.metapb.SetPartitionPolicy
-	(*ForgetErased)(nil),        // 106: dorisgo.metapb.ForgetErased
-	(*RenewFolderToken)(nil),    // 107: dorisgo.metapb.RenewFolderToken
-	(*MarkFolderShared)(nil),    // 108: dorisgo.metapb.MarkFolderShared
-	(*ClaimFolder)(nil),         // 109: dorisgo.metapb.ClaimFolder
-	(*SetDirectory)(nil),        // 110: dorisgo.metapb.SetDirectory
-	(*Table)(nil),               // 111: dorisgo.metapb.Table
-	(*History)(nil),             // 112: dorisgo.metapb.History
-	(*Partition)(nil),           // 113: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 114: dorisgo.metapb.Properties
-	(*Reading)(nil),             // 115: dorisgo.metapb.Reading
-	(*Claim)(nil),               // 116: dorisgo.metapb.Claim
-	(*Index)(nil),               // 117: dorisgo.metapb.Index
-	(*User)(nil),                // 118: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 119: dorisgo.metapb.BackendDir
-	(*Site)(nil),                // 120: dorisgo.metapb.Site
-	(*Tag)(nil),                 // 121: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 122: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 123: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 124: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 125: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 126: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 127: dorisgo.metapb.Base
-	(*Progress)(nil),            // 128: dorisgo.metapb.Progress
-	(*Txn)(nil),                 // 129: dorisgo.metapb.Txn
+	(*RaiseToFloor)(nil),        // 66: dorisgo.metapb.RaiseToFloor
+	(*CompareState)(nil),        // 67: dorisgo.metapb.CompareState
+	(*BeginTxn)(nil),            // 68: dorisgo.metapb.BeginTxn
+	(*CommitTxn)(nil),           // 69: dorisgo.metapb.CommitTxn
+	(*Deletion)(nil),            // 70: dorisgo.metapb.Deletion
+	(*Draft)(nil),               // 71: dorisgo.metapb.Draft
+	(*Naming)(nil),              // 72: dorisgo.metapb.Naming
+	(*FinishTwoPhase)(nil),      // 73: dorisgo.metapb.FinishTwoPhase
+	(*AbortTxn)(nil),            // 74: dorisgo.metapb.AbortTxn
+	(*TakeOver)(nil),            // 75: dorisgo.metapb.TakeOver
+	(*BuryGroup)(nil),           // 76: dorisgo.metapb.BuryGroup
+	(*PublishDone)(nil),         // 77: dorisgo.metapb.PublishDone
+	(*ReleaseGroups)(nil),       // 78: dorisgo.metapb.ReleaseGroups
+	(*ReleaseLost)(nil),         // 79: dorisgo.metapb.ReleaseLost
+	(*DurableVersion)(nil),      // 80: dorisgo.metapb.DurableVersion
+	(*ReportDurable)(nil),       // 81: dorisgo.metapb.ReportDurable
+	(*ReportReplica)(nil),       // 82: dorisgo.metapb.ReportReplica
+	(*AddReplica)(nil),          // 83: dorisgo.metapb.AddReplica
+	(*DropReplica)(nil),         // 84: dorisgo.metapb.DropReplica
+	(*Tick)(nil),                // 85: dorisgo.metapb.Tick
+	(*CleanLabel)(nil),          // 86: dorisgo.metapb.CleanLabel
+	(*Result)(nil),              // 87: dorisgo.metapb.Result
+	nil,                         // 88: dorisgo.metapb.InitCluster.ConfigEntry
+	nil,                         // 89: dorisgo.metapb.RecordSizes.CountedEntry
+	nil,                         // 90: dorisgo.metapb.RecordSizes.RefilledEntry
+	nil,                         // 91: dorisgo.metapb.CommitHistory.VersionsEntry
+	(*Repository)(nil),          // 92: dorisgo.metapb.Repository
+	(*DropRepository)(nil),      // 93: dorisgo.metapb.DropRepository
+	(*BackupJob)(nil),           // 94: dorisgo.metapb.BackupJob
+	(*EndBackupJob)(nil),        // 95: dorisgo.metapb.EndBackupJob
+	(*StageRestore)(nil),        // 96: dorisgo.metapb.StageRestore
+	(*CommitRestore)(nil),       // 97: dorisgo.metapb.CommitRestore
+	(*PutRoutineLoad)(nil),      // 98: dorisgo.metapb.PutRoutineLoad
+	(*SetRoutineState)(nil),     // 99: dorisgo.metapb.SetRoutineState
+	(*PutResource)(nil),         // 100: dorisgo.metapb.PutResource
+	(*DropResource)(nil),        // 101: dorisgo.metapb.DropResource
+	(*PutStoragePolicy)(nil),    // 102: dorisgo.metapb.PutStoragePolicy
+	(*DropStoragePolicy)(nil),   // 103: dorisgo.metapb.DropStoragePolicy
+	(*SetDatabasePolicy)(nil),   // 104: dorisgo.metapb.SetDatabasePolicy
+	(*MarkErased)(nil),          // 105: dorisgo.metapb.MarkErased
+	(*SetPartitionPolicy)(nil),  // 106: dorisgo.metapb.SetPartitionPolicy
+	(*ForgetErased)(nil),        // 107: dorisgo.metapb.ForgetErased
+	(*RenewFolderToken)(nil),    // 108: dorisgo.metapb.RenewFolderToken
+	(*MarkFolderShared)(nil),    // 109: dorisgo.metapb.MarkFolderShared
+	(*ClaimFolder)(nil),         // 110: dorisgo.metapb.ClaimFolder
+	(*SetDirectory)(nil),        // 111: dorisgo.metapb.SetDirectory
+	(*Table)(nil),               // 112: dorisgo.metapb.Table
+	(*History)(nil),             // 113: dorisgo.metapb.History
+	(*Partition)(nil),           // 114: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 115: dorisgo.metapb.Properties
+	(*Reading)(nil),             // 116: dorisgo.metapb.Reading
+	(*Claim)(nil),               // 117: dorisgo.metapb.Claim
+	(*Index)(nil),               // 118: dorisgo.metapb.Index
+	(*User)(nil),                // 119: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 120: dorisgo.metapb.BackendDir
+	(*Site)(nil),                // 121: dorisgo.metapb.Site
+	(*Tag)(nil),                 // 122: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 123: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 124: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 125: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 126: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 127: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 128: dorisgo.metapb.Base
+	(*Progress)(nil),            // 129: dorisgo.metapb.Progress
+	(*Txn)(nil),                 // 130: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,   // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -8199,114 +8263,115 @@ var file_metapb_command_proto_depIdxs = []int32{
 	60,  // 29: dorisgo.metapb.Command.register_frontend:type_name -> dorisgo.metapb.RegisterFrontend
 	64,  // 30: dorisgo.metapb.Command.drop_frontend:type_name -> dorisgo.metapb.DropFrontend
 	65,  // 31: dorisgo.metapb.Command.raise_feature_level:type_name -> dorisgo.metapb.RaiseFeatureLevel
-	67,  // 32: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
-	68,  // 33: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
-	72,  // 34: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
-	73,  // 35: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
-	74,  // 36: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
-	75,  // 37: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
-	76,  // 38: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
-	77,  // 39: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
-	78,  // 40: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
-	80,  // 41: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
-	81,  // 42: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
-	84,  // 43: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
-	85,  // 44: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
-	58,  // 45: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
-	82,  // 46: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
-	83,  // 47: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
-	51,  // 48: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
-	52,  // 49: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
-	53,  // 50: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
-	46,  // 51: dorisgo.metapb.Command.alter_user:type_name -> dorisgo.metapb.AlterUser
-	61,  // 52: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
-	66,  // 53: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
-	62,  // 54: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
-	12,  // 55: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
-	16,  // 56: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
-	24,  // 57: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
-	25,  // 58: dorisgo.metapb.Command.advance_rewrite:type_name -> dorisgo.metapb.AdvanceRewrite
-	26,  // 59: dorisgo.metapb.Command.cancel_rewrite:type_name -> dorisgo.metapb.CancelRewrite
-	27,  // 60: dorisgo.metapb.Command.replace_table:type_name -> dorisgo.metapb.ReplaceTable
-	28,  // 61: dorisgo.metapb.Command.add_temporary:type_name -> dorisgo.metapb.AddTemporary
-	29,  // 62: dorisgo.metapb.Command.drop_temporary:type_name -> dorisgo.metapb.DropTemporary
-	30,  // 63: dorisgo.metapb.Command.replace_partitions:type_name -> dorisgo.metapb.ReplacePartitions
-	31,  // 64: dorisgo.metapb.Command.stage_overwrite:type_name -> dorisgo.metapb.StageOverwrite
-	36,  // 65: dorisgo.metapb.Command.build_index:type_name -> dorisgo.metapb.BuildIndex
-	37,  // 66: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
-	38,  // 67: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
-	40,  // 68: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
-	91,  // 69: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
-	92,  // 70: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
-	93,  // 71: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
-	94,  // 72: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
-	95,  // 73: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
-	96,  // 74: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
-	97,  // 75: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
-	98,  // 76: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
-	35,  // 77: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
-	56,  // 78: dorisgo.metapb.Command.set_site:type_name -> dorisgo.metapb.SetSite
-	33,  // 79: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
-	34,  // 80: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
-	5,   // 81: dorisgo.metapb.Command.set_quota:type_name -> dorisgo.metapb.SetQuota
-	6,   // 82: dorisgo.metapb.Command.mark_full:type_name -> dorisgo.metapb.MarkFull
-	7,   // 83: dorisgo.metapb.Command.mark_held_back:type_name -> dorisgo.metapb.MarkHeldBack
-	8,   // 84: dorisgo.metapb.Command.record_sizes:type_name -> dorisgo.metapb.RecordSizes
-	99,  // 85: dorisgo.metapb.Command.put_resource:type_name -> dorisgo.metapb.PutResource
-	100, // 86: dorisgo.metapb.Command.drop_resource:type_name -> dorisgo.metapb.DropResource
-	101, // 87: dorisgo.metapb.Command.put_storage_policy:type_name -> dorisgo.metapb.PutStoragePolicy
-	102, // 88: dorisgo.metapb.Command.drop_storage_policy:type_name -> dorisgo.metapb.DropStoragePolicy
-	103, // 89: dorisgo.metapb.Command.set_database_policy:type_name -> dorisgo.metapb.SetDatabasePolicy
-	104, // 90: dorisgo.metapb.Command.mark_erased:type_name -> dorisgo.metapb.MarkErased
-	105, // 91: dorisgo.metapb.Command.set_partition_policy:type_name -> dorisgo.metapb.SetPartitionPolicy
-	106, // 92: dorisgo.metapb.Command.forget_erased:type_name -> dorisgo.metapb.ForgetErased
-	107, // 93: dorisgo.metapb.Command.renew_folder_token:type_name -> dorisgo.metapb.RenewFolderToken
-	108, // 94: dorisgo.metapb.Command.mark_folder_shared:type_name -> dorisgo.metapb.MarkFolderShared
-	109, // 95: dorisgo.metapb.Command.claim_folder:type_name -> dorisgo.metapb.ClaimFolder
-	110, // 96: dorisgo.metapb.Command.set_directory:type_name -> dorisgo.metapb.SetDirectory
-	87,  // 97: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	88,  // 98: dorisgo.metapb.RecordSizes.counted:type_name -> dorisgo.metapb.RecordSizes.CountedEntry
-	89,  // 99: dorisgo.metapb.RecordSizes.refilled:type_name -> dorisgo.metapb.RecordSizes.RefilledEntry
-	111, // 100: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	111, // 101: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	112, // 102: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
-	90,  // 103: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
-	113, // 104: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	114, // 105: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	111, // 106: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	113, // 107: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
-	113, // 108: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
-	115, // 109: dorisgo.metapb.StageOverwrite.read:type_name -> dorisgo.metapb.Reading
-	32,  // 110: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
-	116, // 111: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
-	117, // 112: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
-	39,  // 113: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	118, // 114: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	47,  // 115: dorisgo.metapb.AlterUser.options:type_name -> dorisgo.metapb.UserOption
-	119, // 116: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	79,  // 117: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	120, // 118: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
-	121, // 119: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	122, // 120: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	63,  // 121: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	123, // 122: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	124, // 123: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	125, // 124: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	123, // 125: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	126, // 126: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	127, // 127: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	71,  // 128: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
-	128, // 129: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
-	70,  // 130: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
-	69,  // 131: dorisgo.metapb.CommitTxn.deletions:type_name -> dorisgo.metapb.Deletion
-	123, // 132: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	79,  // 133: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	129, // 134: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	135, // [135:135] is the sub-list for method output_type
-	135, // [135:135] is the sub-list for method input_type
-	135, // [135:135] is the sub-list for extension type_name
-	135, // [135:135] is the sub-list for extension extendee
-	0,   // [0:135] is the sub-list for field type_name
+	66,  // 32: dorisgo.metapb.Command.raise_to_floor:type_name -> dorisgo.metapb.RaiseToFloor
+	68,  // 33: dorisgo.metapb.Command.begin_txn:type_name -> dorisgo.metapb.BeginTxn
+	69,  // 34: dorisgo.metapb.Command.commit_txn:type_name -> dorisgo.metapb.CommitTxn
+	73,  // 35: dorisgo.metapb.Command.finish_two_phase:type_name -> dorisgo.metapb.FinishTwoPhase
+	74,  // 36: dorisgo.metapb.Command.abort_txn:type_name -> dorisgo.metapb.AbortTxn
+	75,  // 37: dorisgo.metapb.Command.take_over:type_name -> dorisgo.metapb.TakeOver
+	76,  // 38: dorisgo.metapb.Command.bury_group:type_name -> dorisgo.metapb.BuryGroup
+	77,  // 39: dorisgo.metapb.Command.publish_done:type_name -> dorisgo.metapb.PublishDone
+	78,  // 40: dorisgo.metapb.Command.release_groups:type_name -> dorisgo.metapb.ReleaseGroups
+	79,  // 41: dorisgo.metapb.Command.release_lost:type_name -> dorisgo.metapb.ReleaseLost
+	81,  // 42: dorisgo.metapb.Command.report_durable:type_name -> dorisgo.metapb.ReportDurable
+	82,  // 43: dorisgo.metapb.Command.report_replica:type_name -> dorisgo.metapb.ReportReplica
+	85,  // 44: dorisgo.metapb.Command.tick:type_name -> dorisgo.metapb.Tick
+	86,  // 45: dorisgo.metapb.Command.clean_label:type_name -> dorisgo.metapb.CleanLabel
+	58,  // 46: dorisgo.metapb.Command.modify_backend:type_name -> dorisgo.metapb.ModifyBackend
+	83,  // 47: dorisgo.metapb.Command.add_replica:type_name -> dorisgo.metapb.AddReplica
+	84,  // 48: dorisgo.metapb.Command.drop_replica:type_name -> dorisgo.metapb.DropReplica
+	51,  // 49: dorisgo.metapb.Command.create_role:type_name -> dorisgo.metapb.CreateRole
+	52,  // 50: dorisgo.metapb.Command.drop_role:type_name -> dorisgo.metapb.DropRole
+	53,  // 51: dorisgo.metapb.Command.set_roles:type_name -> dorisgo.metapb.SetRoles
+	46,  // 52: dorisgo.metapb.Command.alter_user:type_name -> dorisgo.metapb.AlterUser
+	61,  // 53: dorisgo.metapb.Command.add_frontend:type_name -> dorisgo.metapb.AddFrontend
+	67,  // 54: dorisgo.metapb.Command.compare_state:type_name -> dorisgo.metapb.CompareState
+	62,  // 55: dorisgo.metapb.Command.settle_partition:type_name -> dorisgo.metapb.SettlePartition
+	12,  // 56: dorisgo.metapb.Command.put_view:type_name -> dorisgo.metapb.PutView
+	16,  // 57: dorisgo.metapb.Command.drop_view:type_name -> dorisgo.metapb.DropView
+	24,  // 58: dorisgo.metapb.Command.alter_table:type_name -> dorisgo.metapb.AlterTable
+	25,  // 59: dorisgo.metapb.Command.advance_rewrite:type_name -> dorisgo.metapb.AdvanceRewrite
+	26,  // 60: dorisgo.metapb.Command.cancel_rewrite:type_name -> dorisgo.metapb.CancelRewrite
+	27,  // 61: dorisgo.metapb.Command.replace_table:type_name -> dorisgo.metapb.ReplaceTable
+	28,  // 62: dorisgo.metapb.Command.add_temporary:type_name -> dorisgo.metapb.AddTemporary
+	29,  // 63: dorisgo.metapb.Command.drop_temporary:type_name -> dorisgo.metapb.DropTemporary
+	30,  // 64: dorisgo.metapb.Command.replace_partitions:type_name -> dorisgo.metapb.ReplacePartitions
+	31,  // 65: dorisgo.metapb.Command.stage_overwrite:type_name -> dorisgo.metapb.StageOverwrite
+	36,  // 66: dorisgo.metapb.Command.build_index:type_name -> dorisgo.metapb.BuildIndex
+	37,  // 67: dorisgo.metapb.Command.end_index_build:type_name -> dorisgo.metapb.EndIndexBuild
+	38,  // 68: dorisgo.metapb.Command.rename_tables:type_name -> dorisgo.metapb.RenameTables
+	40,  // 69: dorisgo.metapb.Command.reserve_ids:type_name -> dorisgo.metapb.ReserveIDs
+	92,  // 70: dorisgo.metapb.Command.create_repository:type_name -> dorisgo.metapb.Repository
+	93,  // 71: dorisgo.metapb.Command.drop_repository:type_name -> dorisgo.metapb.DropRepository
+	94,  // 72: dorisgo.metapb.Command.begin_backup_job:type_name -> dorisgo.metapb.BackupJob
+	95,  // 73: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
+	96,  // 74: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
+	97,  // 75: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
+	98,  // 76: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
+	99,  // 77: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
+	35,  // 78: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
+	56,  // 79: dorisgo.metapb.Command.set_site:type_name -> dorisgo.metapb.SetSite
+	33,  // 80: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
+	34,  // 81: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
+	5,   // 82: dorisgo.metapb.Command.set_quota:type_name -> dorisgo.metapb.SetQuota
+	6,   // 83: dorisgo.metapb.Command.mark_full:type_name -> dorisgo.metapb.MarkFull
+	7,   // 84: dorisgo.metapb.Command.mark_held_back:type_name -> dorisgo.metapb.MarkHeldBack
+	8,   // 85: dorisgo.metapb.Command.record_sizes:type_name -> dorisgo.metapb.RecordSizes
+	100, // 86: dorisgo.metapb.Command.put_resource:type_name -> dorisgo.metapb.PutResource
+	101, // 87: dorisgo.metapb.Command.drop_resource:type_name -> dorisgo.metapb.DropResource
+	102, // 88: dorisgo.metapb.Command.put_storage_policy:type_name -> dorisgo.metapb.PutStoragePolicy
+	103, // 89: dorisgo.metapb.Command.drop_storage_policy:type_name -> dorisgo.metapb.DropStoragePolicy
+	104, // 90: dorisgo.metapb.Command.set_database_policy:type_name -> dorisgo.metapb.SetDatabasePolicy
+	105, // 91: dorisgo.metapb.Command.mark_erased:type_name -> dorisgo.metapb.MarkErased
+	106, // 92: dorisgo.metapb.Command.set_partition_policy:type_name -> dorisgo.metapb.SetPartitionPolicy
+	107, // 93: dorisgo.metapb.Command.forget_erased:type_name -> dorisgo.metapb.ForgetErased
+	108, // 94: dorisgo.metapb.Command.renew_folder_token:type_name -> dorisgo.metapb.RenewFolderToken
+	109, // 95: dorisgo.metapb.Command.mark_folder_shared:type_name -> dorisgo.metapb.MarkFolderShared
+	110, // 96: dorisgo.metapb.Command.claim_folder:type_name -> dorisgo.metapb.ClaimFolder
+	111, // 97: dorisgo.metapb.Command.set_directory:type_name -> dorisgo.metapb.SetDirectory
+	88,  // 98: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	89,  // 99: dorisgo.metapb.RecordSizes.counted:type_name -> dorisgo.metapb.RecordSizes.CountedEntry
+	90,  // 100: dorisgo.metapb.RecordSizes.refilled:type_name -> dorisgo.metapb.RecordSizes.RefilledEntry
+	112, // 101: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	112, // 102: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	113, // 103: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
+	91,  // 104: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
+	114, // 105: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	115, // 106: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	112, // 107: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	114, // 108: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	114, // 109: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
+	116, // 110: dorisgo.metapb.StageOverwrite.read:type_name -> dorisgo.metapb.Reading
+	32,  // 111: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
+	117, // 112: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
+	118, // 113: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
+	39,  // 114: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	119, // 115: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	47,  // 116: dorisgo.metapb.AlterUser.options:type_name -> dorisgo.metapb.UserOption
+	120, // 117: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	80,  // 118: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	121, // 119: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
+	122, // 120: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	123, // 121: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	63,  // 122: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	124, // 123: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	125, // 124: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	126, // 125: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	124, // 126: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	127, // 127: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	128, // 128: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	72,  // 129: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
+	129, // 130: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
+	71,  // 131: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
+	70,  // 132: dorisgo.metapb.CommitTxn.deletions:type_name -> dorisgo.metapb.Deletion
+	124, // 133: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	80,  // 134: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	130, // 135: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	136, // [136:136] is the sub-list for method output_type
+	136, // [136:136] is the sub-list for method input_type
+	136, // [136:136] is the sub-list for extension type_name
+	136, // [136:136] is the sub-list for extension extendee
+	0,   // [0:136] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -8351,6 +8416,7 @@ func file_metapb_command_proto_init() {
 		(*Command_RegisterFrontend)(nil),
 		(*Command_DropFrontend)(nil),
 		(*Command_RaiseFeatureLevel)(nil),
+		(*Command_RaiseToFloor)(nil),
 		(*Command_BeginTxn)(nil),
 		(*Command_CommitTxn)(nil),
 		(*Command_FinishTwoPhase)(nil),
@@ -8423,7 +8489,7 @@ func file_metapb_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_command_proto_rawDesc), len(file_metapb_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   91,
+			NumMessages:   92,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

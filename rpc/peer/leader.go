@@ -180,6 +180,16 @@ func (l *Leader) Any(ctx context.Context, f func(ctx context.Context, c fepb.Fro
 	return doriserr.FromStatus(f(ctx, c))
 }
 
+// Status asks some FE about itself, as Any would. A node that belongs to no cluster yet may do so too.
+func (l *Leader) Status(ctx context.Context) (*fepb.StatusReply, error) {
+	fe, err := l.pool.Membership(Node{Addr: l.another()})
+	if err != nil {
+		return nil, err
+	}
+	reply, err := fe.Status(ctx, &fepb.StatusRequest{})
+	return reply, doriserr.FromStatus(err)
+}
+
 // another chooses an address for Any, empty if none is known.
 func (l *Leader) another() string {
 	l.mu.Lock()

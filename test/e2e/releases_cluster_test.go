@@ -38,6 +38,7 @@ func TestReleasedDataOfACluster(t *testing.T) {
 					must(t, os.RemoveAll(filepath.Join(c.player.metaDir, "snapshots")))
 				}
 				c.start()
+				c.player.requireFloor()
 				c.awaitReplay()
 				c.player.expect(filepath.Join(dir, "cluster-answers.txt"))
 				c.player.bucket.checkKept()

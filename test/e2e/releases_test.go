@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"dorisgo/client"
+	"dorisgo/meta"
 	"dorisgo/test/effort"
 )
 
@@ -45,7 +46,7 @@ func TestReleasedData(t *testing.T) {
 	t.Parallel()
 	dirs := releases(t)
 	for i, dir := range slices.Backward(dirs) {
-		// The scans wait ten seconds for each feature level since the release.
+		// The scans wait ten seconds for this build's feature level.
 		scansNeed := effort.Full
 		if i == len(dirs)-1 {
 			scansNeed = effort.Broad
@@ -62,6 +63,7 @@ func TestReleasedData(t *testing.T) {
 					must(t, os.RemoveAll(filepath.Join(p.metaDir, "snapshots")))
 				}
 				p.start()
+				p.requireFloor()
 				p.play("ADMIN CONFIRM CLOCK") // an old archive is a long downtime, which pauses retention
 				p.expect(filepath.Join(dir, "answers.txt"))
 				if from == "snapshot" && !effort.Below(scansNeed) {
@@ -71,6 +73,15 @@ func TestReleasedData(t *testing.T) {
 				p.bucket.checkKept()
 			})
 		}
+	}
+}
+
+// requireFloor follows the start on an archive.
+func (p *player) requireFloor() {
+	p.t.Helper()
+	text := metric(p.t, p.feHTTP, "dorisgo_fe_feature_level")
+	if level, _ := strconv.Atoi(text); level < meta.MinLevel {
+		p.t.Fatalf("the frontend answers at feature level %s", text)
 	}
 }
 

@@ -50,6 +50,8 @@ type node struct {
 	ip   netip.Addr
 	// zone may change while the process does not run.
 	zone string
+	// minLevel, unless it is 0, is the floor of the build that it starts next.
+	minLevel atomic.Uint32
 	// off says that it has no power; the network's mu guards it.
 	off bool
 	// metaDir is a frontend's, nil on a backend, and holder the incarnation that has it open.
@@ -292,6 +294,7 @@ func (l *incarnation) startFrontend(pool *peer.Pool, log *slog.Logger) (process,
 	cfg.ProbedFS, cfg.TxnMemory = l.probedFS(), c.txnMemory
 	r := &cfg.Raft
 	r.InMemory, r.Memory, r.ServerID, r.CommitTimeout = true, n.metaDir, n.name, c.commitTimeout
+	r.MinLevel = n.minLevel.Load()
 	if c.locks != nil {
 		r.OnLock = c.locks.watch
 	}
@@ -318,6 +321,7 @@ func (l *incarnation) startBackend(pool *peer.Pool, log *slog.Logger) (process, 
 	}
 	cfg.FS, cfg.NoQueries = errorfs.Wrap(l.disk, errorfs.InjectorFunc(l.injectIOError)), true
 	cfg.QueryStandIn = c.answerQuery
+	cfg.MinLevel = n.minLevel.Load()
 	cfg.DialKafka, cfg.DialS3 = l.dial, l.dial
 	cfg.CPUTime = func() time.Duration {
 		if n.saturated.Load() {
