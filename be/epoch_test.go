@@ -31,7 +31,7 @@ func TestTheMetadataWentBack(t *testing.T) {
 				var disk *vfs.MemFS
 				l.f.setGate(func(_ context.Context, c meta.Command) error {
 					_, committing := c.(*meta.CommitTxn)
-					_, published := c.(*meta.PublishDone)
+					published := reportsPublish(c)
 					if tt.published && published || !tt.published && committing {
 						once.Do(func() {
 							disk = l.disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(1, 1))})

@@ -99,7 +99,7 @@ func (n *Node) beat(ctx context.Context, reported map[int64]int64, reports *repl
 		n.Catalog.Renew(reply.CatalogIndex, at.Add(time.Duration(reply.DeadAfterMs)*time.Millisecond))
 		n.noteReply(reply)
 		n.leaving.observe(reply, n.log)
-		n.setFeatureLevel(reply.FeatureLevel)
+		n.Sink.SetFeatureLevel(reply.FeatureLevel)
 		n.Sink.NoteClock(reply.ClockFsm)
 		n.Engine.Visible(reply.Visible)
 		n.orphans.forgotten.Store(&reply.Forgotten)
@@ -271,15 +271,4 @@ func retryWALs(ctx context.Context, c *catalog.Catalog, replay func()) {
 func (n *Node) sweepWALs(ctx context.Context) error {
 	_, err := n.WALs.Sweep(ctx, time.Now().Add(-n.Engine.TrashExpire()))
 	return err
-}
-
-// keyRunsLevel is the feature level from which no backend goes back to a build that cannot read the runs of key indexes.
-const keyRunsLevel = 4
-
-func (n *Node) setFeatureLevel(level uint32) {
-	n.Sink.SetFeatureLevel(level)
-	n.policies.level.Store(level)
-	if level >= keyRunsLevel {
-		n.Engine.AllowKeyRuns()
-	}
 }

@@ -124,7 +124,7 @@ func TestWaitForVisible(t *testing.T) {
 		defer kill(n)
 		published := make(chan struct{})
 		f.setGate(func(_ context.Context, c meta.Command) error {
-			if _, ok := c.(*meta.PublishDone); ok {
+			if reportsPublish(c) {
 				<-published
 			}
 			return nil

@@ -508,7 +508,8 @@ func (n *Node) serve() error {
 	peers := &berpc.Peers{Self: n.ID, Engine: n.Engine, Catalog: n.Catalog, Pool: cfg.Pool, RemoveGone: n.removeGone}
 	n.Sink = sink.New(sink.Identity{BackendID: n.ID, BootEpoch: n.Epoch, Name: "BE: " + cfg.Host}, cfg.Leader, peers, n.log)
 	n.Sink.Catalog, n.Sink.NoteMark = n.Catalog, n.logMarks.note
-	n.setFeatureLevel(n.level)
+	n.Sink.SetFeatureLevel(n.level)
+	n.Engine.AllowKeyRuns()
 	n.Sink.Files = sink.Files{From: n.Engine.InlineLimitBytes(), GroupBytes: cfg.files().GroupBytes, FieldsOf: n.policies.fieldsOf, Splits: n.policies.splits}
 	n.Sink.LimitStreams(2 * cfg.BlockBytes)
 	n.exporter = export.New(n.Engine, export.Options{Logger: n.log, IndexBytes: cfg.Storage.CacheBytes / 2})

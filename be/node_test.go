@@ -163,6 +163,15 @@ func (f *frontend) Propose(ctx context.Context, c meta.Command) (meta.Result, er
 	return f.apply(b, c)
 }
 
+// reportsPublish is for a gate that waits for that command. It treats all commits as large ones, since a small one is visible without it.
+func reportsPublish(c meta.Command) bool {
+	if commit, ok := c.(*meta.CommitTxn); ok {
+		commit.Small = false
+	}
+	_, ok := c.(*meta.PublishDone)
+	return ok
+}
+
 func (f *frontend) setGate(gate func(ctx context.Context, c meta.Command) error) {
 	f.mu.Lock()
 	f.gate = gate

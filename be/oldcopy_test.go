@@ -30,7 +30,7 @@ func TestAnAcceptedOldCopyStaysOne(t *testing.T) {
 			var once sync.Once
 			var older *vfs.MemFS
 			l.f.setGate(func(_ context.Context, c meta.Command) error {
-				if _, ok := c.(*meta.PublishDone); ok {
+				if reportsPublish(c) {
 					once.Do(func() {
 						time.Sleep(5 * time.Second) // what is published is durable by then
 						older = l.disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(1, 1))})

@@ -2,7 +2,6 @@ package be
 
 import (
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"dorisgo/be/catalog"
@@ -18,8 +17,6 @@ import (
 // copy of the catalog. It is safe for concurrent use.
 type policies struct {
 	catalog *catalog.Catalog
-	// level is the cluster's feature level, 0 until the leader has said it.
-	level atomic.Uint32
 
 	mu    sync.Mutex
 	index uint64
@@ -57,9 +54,7 @@ func (p *policies) seriesOf(partitionID int64) parquet.SeriesKey { return p.find
 
 func (p *policies) splits(partitionID int64) bool { return p.find(partitionID).splits }
 
-func (p *policies) recordsGrowth(partitionID int64) bool {
-	return p.level.Load() >= meta.ExemptionLevel && p.find(partitionID).bounded
-}
+func (p *policies) recordsGrowth(partitionID int64) bool { return p.find(partitionID).bounded }
 
 func (p *policies) find(partitionID int64) policy {
 	p.mu.Lock()

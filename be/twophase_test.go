@@ -285,7 +285,7 @@ func TestPublishTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := startFirstIncarnation(t)
 		l.f.setGate(func(ctx context.Context, c meta.Command) error {
-			if _, ok := c.(*meta.PublishDone); ok {
+			if reportsPublish(c) {
 				return doriserr.New(doriserr.Unknown, "no answer")
 			}
 			return nil

@@ -14,9 +14,6 @@ import (
 // witnesses is a node's groupcommit.Cluster.
 type witnesses struct{ n *Node }
 
-// HasWitnesses implements groupcommit.Cluster.
-func (w witnesses) HasWitnesses() bool { return w.n.Sink.FeatureLevel() >= meta.WitnessLevel }
-
 // Backends implements groupcommit.Cluster. A broken backend counts as dead, since it can neither keep a copy nor commit a group.
 func (w witnesses) Backends() []*meta.Backend {
 	all := slices.Clone(w.n.Catalog.Backends())

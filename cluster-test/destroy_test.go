@@ -12,9 +12,6 @@ import (
 	"time"
 )
 
-// witnessLevel is the feature level from which on a WAL has two copies.
-const witnessLevel = 2
-
 // The probe tables get a row each just before a backend is destroyed. They have the default
 // interval of 10 s, so the rows are still in its WAL then.
 const rowProbe, keyProbe = "row_probe", "key_probe"
@@ -62,11 +59,7 @@ func (c *cluster) destroy(ctx context.Context, n, _ *node) (undo, error) {
 // awaitRedundancy waits until the cluster can spare any backend.
 func (c *cluster) awaitRedundancy(ctx context.Context) error {
 	return inTime(ctx, recoverTime, func(ctx context.Context) error {
-		level, err := c.level(ctx, c.fes[0])
-		if err == nil && level < witnessLevel {
-			return final{fmt.Errorf("at feature level %d a WAL has one copy: add %s to CHAOS_FAULTS", level, upgrade)}
-		}
-		return errors.Join(err, c.healthy(ctx), c.replicasHealthy(ctx))
+		return errors.Join(c.healthy(ctx), c.replicasHealthy(ctx))
 	})
 }
 

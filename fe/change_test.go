@@ -230,7 +230,7 @@ func TestManyStatements(t *testing.T) {
 // Like the leader of an older release, lossy does not know which commands need a newer level.
 func TestAFollowerChecksTheLevel(t *testing.T) {
 	_, frontend := newLossy(t)
-	if _, err := frontend("1", 1).Change(t.Context(), &meta.CreateDatabase{Name: "d", TTL: "1d"}); !doriserr.Is(err, doriserr.Unsupported) {
-		t.Errorf("a ttl at level 1: %v", err)
+	if _, err := frontend("1", 1).Change(t.Context(), &meta.AlterTableProps{Props: meta.Properties{MergePoints: true}}); !doriserr.Is(err, doriserr.Unsupported) {
+		t.Errorf("merge_points below its level: %v", err)
 	}
 }

@@ -149,11 +149,8 @@ func readSmall(b *buffer.Buffer, body io.Reader) (whole bool, err error) {
 	return false, nil
 }
 
-// sendSmall passes a whole body on, in one message if the backend takes that. After NotAdmitted, nothing is stored.
+// sendSmall passes a whole body on, in one message. After NotAdmitted, nothing is stored.
 func (n *Node) sendSmall(ctx context.Context, be *meta.Backend, h *bepb.DirectHead, body []byte) (*bepb.DirectReply, error) {
-	if be.FeatureLevel < meta.ForwardLevel {
-		return n.streamDirect(ctx, be, h, bytes.NewReader(body))
-	}
 	r := &bepb.DirectWriteRequest{Head: h, Data: body, End: true}
 	if deadline, ok := ctx.Deadline(); ok {
 		r.TimeoutMs = max(time.Until(deadline).Milliseconds(), 1)

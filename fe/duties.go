@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"dorisgo/fe/locks"
-	"dorisgo/fe/series"
 	"dorisgo/fe/tabletsched"
 	"dorisgo/meta"
 	"dorisgo/txnmgr"
@@ -41,7 +40,6 @@ func (n *Node) duties() []duty {
 		{"backups", n.Admin.Backups.Lead},
 		{"routine loads", n.Admin.Routines.Lead},
 		{"named locks", func(ctx context.Context, _ uint64) { locks.Expire(ctx, n.Raft, n.log) }},
-		{"erased series", func(ctx context.Context, _ uint64) { series.Watch(ctx, n.Raft) }},
 		{"metadata comparison", n.comparer().Lead},
 		{"feature level", levels.Lead},
 	}

@@ -88,18 +88,10 @@ func (n *Node) currentUser(ctx context.Context, name string) (*meta.User, error)
 	return n.guard.User(name), nil
 }
 
-// ticketLevel is the feature level from which every backend knows tickets. An older one would
-// take a ticket for a wrong password, and clients prefer the login of an address to their own.
-const ticketLevel = 2
-
 // Ticket implements fehttp.Frontend.
 func (f frontend) Ticket(c fehttp.Credentials, p priv.Purpose) string {
 	var u *meta.User
-	f.n.Raft.View(func(st *meta.State) {
-		if st.FeatureLevel() >= ticketLevel {
-			u = st.User(c.User)
-		}
-	})
+	f.n.Raft.View(func(st *meta.State) { u = st.User(c.User) })
 	// The password may have changed since the login, which must get no ticket for the new one.
 	if !priv.CheckPassword(u, c.Password) {
 		return ""

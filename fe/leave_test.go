@@ -36,7 +36,7 @@ func TestAVoterHasNotLeft(t *testing.T) {
 	case <-time.After(time.Minute):
 		t.Fatal("nobody leads")
 	}
-	for _, c := range []meta.Command{&meta.RegisterFrontend{Frontend: meta.Frontend{ID: "fe", RaftAddr: "fe:1"}}, &meta.DropFrontend{ID: "fe"}} {
+	for _, c := range []meta.Command{&meta.RegisterFrontend{Frontend: meta.Frontend{ID: "fe", RaftAddr: "fe:1", FeatureLevel: meta.FeatureLevel}}, &meta.DropFrontend{ID: "fe"}} {
 		if _, err := raft.Propose(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}

@@ -49,8 +49,7 @@ type machine struct {
 // newCluster starts a backend on each host. The first one's witness is the second.
 func newCluster(t testing.TB, hosts ...string) *cluster {
 	f := newFSM(t)
-	f.backend = f.do(&meta.RegisterBackend{UUID: "u", Host: "h", FeatureLevel: meta.WitnessLevel}).ID
-	f.do(&meta.RaiseFeatureLevel{Level: meta.WitnessLevel})
+	f.backend = f.do(&meta.RegisterBackend{UUID: "u", Host: "h", FeatureLevel: meta.MinLevel}).ID
 	c := &cluster{fsm: f}
 	for i, host := range hosts {
 		c.holders = append(c.holders, &machine{c: c, name: string(rune('a' + i)), host: host, disk: vfs.NewCrashableMem()})
@@ -110,7 +109,7 @@ func (m *machine) register(wals *wal.Manager) *sink {
 	}
 	m.c.mu.Lock()
 	defer m.c.mu.Unlock()
-	r := &meta.RegisterBackend{UUID: m.name, Host: m.host, WALsReported: true, WALFirst: true, WALLabels: labels, FeatureLevel: meta.WitnessLevel}
+	r := &meta.RegisterBackend{UUID: m.name, Host: m.host, WALsReported: true, WALFirst: true, WALLabels: labels, FeatureLevel: meta.MinLevel}
 	if b := m.c.state.BackendByUUID(m.name); b != nil {
 		r.LastBootEpoch = b.BootEpoch
 	}
@@ -253,8 +252,6 @@ type view struct {
 	// started is closed once the incarnation is on the network. Its recovery dials before that.
 	started chan struct{}
 }
-
-func (view) HasWitnesses() bool { return true }
 
 func (v view) Backends() []*meta.Backend {
 	c := v.m.c

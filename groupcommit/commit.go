@@ -250,9 +250,6 @@ func (g *group) askCommit(t Txn, w Written, rows int64) (Outcome, error) {
 		if err == nil || doriserr.Decided(err) && !early {
 			return out, err
 		}
-		if early {
-			g.t.abortStrays()
-		}
 		maybe = maybe || !notInLog(err) && !early
 		m.log.Warn("commit is not decided yet, asking again", "txn_id", t.ID, "label", t.Label, "err", err)
 		if !b.Wait(m.ctx) {

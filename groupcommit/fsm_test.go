@@ -51,6 +51,7 @@ type rowset struct {
 
 func newFSM(t testing.TB) *fsm {
 	f := &fsm{t: t, state: meta.New(), ticked: time.Now(), stored: map[int64][]*rowset{}}
+	f.do(&meta.RaiseFeatureLevel{Level: meta.MinLevel})
 	f.do(&meta.InitCluster{ClusterID: "c", MetaEpoch: 1})
 	f.do(&meta.CreateDatabase{Name: "d"})
 	return f
@@ -139,7 +140,7 @@ func (f *fsm) newIncarnation(wals *wal.Manager) *sink {
 		f.t.Fatal(err)
 	}
 	f.reported = labels
-	c := &meta.RegisterBackend{UUID: "u", Host: "h", LastBootEpoch: f.boot, WALsReported: true, WALFirst: true, WALLabels: labels}
+	c := &meta.RegisterBackend{UUID: "u", Host: "h", LastBootEpoch: f.boot, WALsReported: true, WALFirst: true, WALLabels: labels, FeatureLevel: meta.MinLevel}
 	res := f.do(c)
 	f.mu.Lock()
 	defer f.mu.Unlock()

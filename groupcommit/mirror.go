@@ -20,8 +20,6 @@ import (
 
 // Cluster is the way to the backends that keep second copies.
 type Cluster interface {
-	// HasWitnesses reports whether the feature level allows them.
-	HasWitnesses() bool
 	// Backends are all backends, this one included, by id.
 	Backends() []*meta.Backend
 	// Dial opens a connection that the backend's ServeCopies gets.
@@ -54,8 +52,6 @@ type link struct {
 }
 
 func holder(b *meta.Backend) witness.Holder { return witness.Holder{ID: b.ID, BootEpoch: b.BootEpoch} }
-
-func (m *Manager) hasWitnesses() bool { return m.opts.Cluster != nil && m.opts.Cluster.HasWitnesses() }
 
 func (m *Manager) slow(id int64) bool { return m.opts.Slow != nil && m.opts.Slow(id) }
 

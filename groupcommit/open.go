@@ -122,7 +122,7 @@ func (o *opening) createLog() (err error) {
 		Label: o.label, DBID: o.tbl.DBID, TableID: o.tbl.ID, TableEpoch: o.tbl.Epoch, SchemaVersion: o.tbl.SchemaVersion,
 		Ordered: o.tbl.Ordered(), Columns: o.tbl.Stored(), CreatedMs: time.Now().UnixMilli(),
 	}
-	if m.hasWitnesses() && m.opts.Present(o.tbl).WALReplicas() > 1 {
+	if m.opts.Cluster != nil && m.opts.Present(o.tbl).WALReplicas() > 1 {
 		return o.createBoth(h)
 	}
 	if o.log, err = m.wals.Create(m.ctx, h, o.logDied); err != nil {
@@ -202,16 +202,12 @@ func (o *opening) abandon() {
 	o.resolve(Outcome{}, o.err)
 	closeOnce(o.ticket.decided)
 	o.closeLog()
-	switch {
-	case !o.unsure || !o.async:
-		o.dismissWitness()
-		o.removeLog()
-	case o.t.m.hasWitnesses():
+	if o.unsure && o.async {
 		o.parkUnused()
 		return
-	default:
-		o.t.addStray(o.log)
 	}
+	o.dismissWitness()
+	o.removeLog()
 	o.t.forget(o.group)
 }
 

@@ -1,13 +1,10 @@
 package groupcommit
 
 import (
-	"context"
 	"errors"
 	"time"
 
 	"dorisgo/doriserr"
-	"dorisgo/groupcommit/wal"
-	"dorisgo/meta"
 )
 
 // errEarlier: a group of an ordered table that opened before this one cannot be
@@ -25,7 +22,6 @@ func (m *Manager) SealThrough(tableID, txnID int64) {
 		return
 	}
 	t := found.(*table)
-	defer t.abortStrays()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.hurry(txnID)
@@ -33,36 +29,6 @@ func (m *Manager) SealThrough(tableID, txnID int64) {
 		if q.async && q.txn.ID <= txnID {
 			q.seal(SealOrder)
 		}
-	}
-}
-
-func (t *table) addStray(log *wal.Writer) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.strays = append(t.strays, log)
-}
-
-// abortStrays ends the strays that began after all. The FSM cannot know that they are
-// empty, and holds back this backend's later groups, and all table leases, for them.
-func (t *table) abortStrays() {
-	t.mu.Lock()
-	strays := t.strays
-	t.strays = nil
-	t.mu.Unlock()
-	ctx, cancel := context.WithTimeout(t.m.ctx, callTimeout)
-	defer cancel()
-	for _, log := range strays {
-		tx, state, err := t.m.sink.TakeOver(ctx, TakeOverRequest{Header: log.Header()})
-		if err != nil || state == StateUnknown {
-			t.addStray(log)
-			continue
-		}
-		t.mu.Lock()
-		b := &batch{group: t.newGroup(&meta.Table{ID: t.id, Name: t.name}, true, tx.Label), txn: tx, reason: SealOrder}
-		t.mu.Unlock()
-		b.log = log
-		b.txnID.Store(tx.ID)
-		b.discard()
 	}
 }
 

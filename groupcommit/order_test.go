@@ -55,7 +55,7 @@ func writeEverywhere(t *testing.T, f *fsm, seed uint64) map[int64]span {
 	var wg sync.WaitGroup
 	for i := range 3 {
 		n := start(t, vfs.NewMem(), f, func(n *node, _ *Options) {
-			res := f.do(&meta.RegisterBackend{UUID: fmt.Sprint(i), Host: fmt.Sprint(i)})
+			res := f.do(&meta.RegisterBackend{UUID: fmt.Sprint(i), Host: fmt.Sprint(i), FeatureLevel: meta.MinLevel})
 			n.sink.id, n.sink.incarnation = res.ID, res.BootEpoch
 			n.sink.before = func(_ context.Context, op string, x Txn) error { return r.fault(op, f.open(x.ID)) }
 		})
@@ -95,7 +95,7 @@ func writeEverywhere(t *testing.T, f *fsm, seed uint64) map[int64]span {
 }
 
 // TestALateBeginBlocksNoCommit: a begin times out, its retry is refused, and then the
-// first call takes effect after all. Later groups must not wait for that one.
+// first call arrives after all. Later groups must not wait for that one.
 func TestALateBeginBlocksNoCommit(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		f, late := newFSM(t), &lateBegin{}
@@ -104,8 +104,9 @@ func TestALateBeginBlocksNoCommit(t *testing.T) {
 		tb := testTable(1)
 		tb.Keys = meta.UniqueKeys
 		n.mustAdd(newLoad(tb, true, 0, 1))
-		if _, err := n.sink.Begin(t.Context(), late.first); err != nil {
-			t.Fatal(err)
+		synctest.Wait()
+		if _, err := n.sink.Begin(t.Context(), late.first); !doriserr.Is(err, doriserr.TxnState) {
+			t.Fatalf("the late begin gets %v", err)
 		}
 		time.Sleep(noWALPause)
 		n.mustAdd(newLoad(tb, true, 1, 1))
@@ -114,28 +115,6 @@ func TestALateBeginBlocksNoCommit(t *testing.T) {
 		time.Sleep(time.Minute)
 		if all, _ := f.groups(); all != 0 || n.wals.Counts()[1] != 0 {
 			t.Errorf("%d groups and the WALs %v are left", all, n.wals.Counts())
-		}
-	})
-}
-
-// TestASealEndsALateBegin: a table lease waits for that group although no later one does.
-func TestASealEndsALateBegin(t *testing.T) {
-	bubble(t, func(t *testing.T) {
-		f, late := newFSM(t), &lateBegin{}
-		n := start(t, vfs.NewMem(), f, func(n *node, o *Options) { late.sink, o.Sink = n.sink, late })
-		defer n.end()
-		tb := testTable(1)
-		tb.Keys = meta.UniqueKeys
-		if ack := n.mustAdd(newLoad(tb, true, 0, 1)); ack.Switched != SyncOrder {
-			t.Errorf("the load ran as sync because %q", ack.Switched)
-		}
-		synctest.Wait() // the refused group becomes a stray after its load has moved on
-		stray, err := n.sink.Begin(t.Context(), late.first)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if n.SealThrough(1, stray.ID); f.open(stray.ID) {
-			t.Error("the group is still undecided")
 		}
 	})
 }

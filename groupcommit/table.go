@@ -5,8 +5,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"dorisgo/groupcommit/wal"
 )
 
 // key tells groups of one table apart: loads of one group have all of it in
@@ -50,9 +48,6 @@ type table struct {
 	replayed time.Time
 	// last is the place in the commit order of the async group of an ordered table that opened last.
 	last *ticket
-	// strays are the empty WALs of groups that were given up after a begin without an answer,
-	// at feature level 1, where that begin may take effect at any time.
-	strays []*wal.Writer
 	// watched are the lines in which closed copies of other backends' WALs wait.
 	watched []*table
 	// admit is closed when the WALs found at the start are taken over; nil

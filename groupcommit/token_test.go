@@ -40,7 +40,7 @@ func newHost(name string) *host { return &host{name: name, disk: vfs.NewCrashabl
 
 func (h *host) start(t *testing.T, f *fsm, setup func(*node)) *node {
 	n := start(t, h.disk, f, func(n *node, _ *Options) {
-		res := f.do(&meta.RegisterBackend{UUID: h.name, Host: h.name, LastBootEpoch: h.boot, WALsReported: true, WALFirst: true, WALLabels: f.reported})
+		res := f.do(&meta.RegisterBackend{UUID: h.name, Host: h.name, LastBootEpoch: h.boot, WALsReported: true, WALFirst: true, WALLabels: f.reported, FeatureLevel: meta.MinLevel})
 		n.sink.id, n.sink.incarnation, h.boot = res.ID, res.BootEpoch, res.BootEpoch
 		if setup != nil {
 			setup(n)

@@ -246,24 +246,6 @@ func TestPausesBetweenReplays(t *testing.T) {
 	}
 }
 
-func TestAStrayStaysUntilItHasBegun(t *testing.T) {
-	late := &lateBegin{}
-	oneNode(t, func(o *Options) { late.sink, o.Sink = o.Sink.(*sink), late }, func(t *testing.T, n *node, _ *calls) {
-		n.SealThrough(1, 0) // an unknown table
-		n.add(newLoad(testTable(1), true, 0, 1))
-		synctest.Wait()
-		n.SealThrough(1, 0) // an unknown group
-		tx, err := late.sink.Begin(t.Context(), late.first)
-		failN(n.sink, "TakeOver", 1, true, errBroken)
-		if n.SealThrough(1, tx.ID); len(n.wals.Counts()) != 1 {
-			t.Fatal("the file is gone before its group is decided")
-		}
-		if n.SealThrough(1, tx.ID); err != nil || late.open(tx.ID) || len(n.wals.Counts()) > 0 {
-			t.Errorf("files %v, %v", n.wals.Counts(), err)
-		}
-	})
-}
-
 // markSalvaged moves a WAL of table 1 to where its salvage would lie.
 func markSalvaged(t *testing.T, fs vfs.FS, file string) {
 	if err := errors.Join(fs.MkdirAll("/wal/tmp", 0o755), fs.Rename(file, "/wal/tmp/1_1_"+path.Base(file)+".1.salvaged")); err != nil {

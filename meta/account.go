@@ -5,12 +5,8 @@ import (
 	"slices"
 	"strconv"
 
-	"dorisgo/doriserr"
 	"dorisgo/rpc/metapb"
 )
-
-// accountLevel is the feature level from which a User has an Account.
-const accountLevel = 5
 
 // The global variables that have the rules for passwords.
 const (
@@ -165,14 +161,6 @@ func (s *State) applyPasswordRules(u *User, wallMs int64) {
 	if len(recent) > 1 {
 		u.OldHashes = slices.Clone(recent[1:])
 	}
-}
-
-// CheckAccounts reports why users cannot have an Account yet.
-func (s *State) CheckAccounts() error {
-	if s.featureLevel < accountLevel {
-		return doriserr.New(doriserr.Unsupported, "options of users and rules for passwords need feature level %d, and this cluster is at %d: finish its upgrade", accountLevel, s.featureLevel)
-	}
-	return nil
 }
 
 func isPasswordVar(name string) bool {

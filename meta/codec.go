@@ -41,9 +41,9 @@ func EncodeCommand(c Command, level uint32) ([]byte, error) {
 }
 
 // MayShareEntry reports whether a command may be joined with others by JoinCommands.
-func (s *State) MayShareEntry(c Command) bool {
+func MayShareEntry(c Command) bool {
 	_, t := unwrap(c)
-	return s.SmallCommits() && t != nil && t.flags&sharesEntry != 0
+	return t != nil && t.flags&sharesEntry != 0
 }
 
 // JoinCommands is one raft log entry for several encoded commands.
@@ -51,7 +51,7 @@ func JoinCommands(encoded [][]byte) ([]byte, error) {
 	if len(encoded) == 1 {
 		return encoded[0], nil
 	}
-	return marshal(&metapb.Command{Version: smallCommitLevel, Joined: encoded})
+	return marshal(&metapb.Command{Version: MinLevel, Joined: encoded})
 }
 
 // DecodeEntry reads the commands of a raft log entry. Its errors are those of DecodeCommand.

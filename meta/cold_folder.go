@@ -19,8 +19,6 @@ var folderCommands = []*commandType{
 }
 
 const (
-	// OwnerLevel is the feature level from which a cluster can prove that it owns a folder, and Apply records erasures.
-	OwnerLevel = 6
 	// ErasedGrace is how long the objects of an erased partition stay, by the FSM's clock.
 	ErasedGrace = 24 * time.Hour
 	// maxErased bounds Resource.ErasedAt. The objects of further partitions are never deleted.
@@ -44,14 +42,6 @@ const (
 	// FolderRecovered says that the metadata has been recovered by force.
 	FolderRecovered
 )
-
-// CheckOwnerLevel refuses the commands about owners until all nodes know them.
-func (s *State) CheckOwnerLevel() error {
-	if s.featureLevel < OwnerLevel {
-		return doriserr.New(doriserr.Unsupported, "claiming a resource needs feature level %d, and this cluster is at %d: finish its upgrade", OwnerLevel, s.featureLevel)
-	}
-	return nil
-}
 
 // Deletable are the partitions whose objects may be deleted from a resource, in order.
 func (s *State) Deletable(r *Resource) (ids []int64) {
@@ -87,7 +77,7 @@ func (s *State) policyOf(partitionID int64) *StoragePolicy {
 
 // noteErasure precedes the erasure of a partition.
 func (s *State) noteErasure(partitionID int64) {
-	if s.featureLevel < OwnerLevel {
+	if !s.rules().ownsFolders {
 		return
 	}
 	if p := s.policyOf(partitionID); p != nil {
@@ -128,7 +118,7 @@ func (s *State) changeResource(id int64, change func(*Resource)) (Result, error)
 	return Result{}, doriserr.New(doriserr.Conflict, "the resource has been dropped in the meantime: see SHOW RESOURCES")
 }
 
-// MarkErased records partitions that were erased below OwnerLevel. Below that level, it also forgets those that it does not name.
+// MarkErased is in old logs alone, and records partitions that were erased before rules.ownsFolders. Until then, it also forgets those that it does not name.
 type MarkErased struct {
 	Resource     string
 	PartitionIDs []int64
@@ -140,7 +130,7 @@ func (c *MarkErased) apply(s *State) (Result, error) {
 		return Result{}, err
 	}
 	kept := old.ErasedAt
-	if s.featureLevel < OwnerLevel {
+	if !s.rules().ownsFolders {
 		kept = map[int64]int64{}
 		for _, id := range c.PartitionIDs {
 			if at, known := old.ErasedAt[id]; known && s.Erased(id) {

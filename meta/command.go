@@ -43,8 +43,6 @@ const (
 	changesCatalog
 	// ownRepeats commands look up their RequestID themselves, so Apply keeps no answer for them.
 	ownRepeats
-	// sinceLevel2 commands would stop a frontend of feature level 1, so MayPropose holds them back.
-	sinceLevel2
 	// sharesEntry commands may be in one entry of the log with others, and so have the same index.
 	sharesEntry
 )

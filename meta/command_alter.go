@@ -182,8 +182,8 @@ func (t *Table) checkColumn(c *Column, level uint32) error {
 		return nil
 	}
 	switch was := &t.Columns[i]; {
-	case was.Nullable && !c.Nullable && level < notNullLevel:
-		return doriserr.New(doriserr.Analysis, "Can not change from nullable to non-nullable: column %s. That needs feature level %d, and this cluster is at %d: finish its upgrade", c.Name, notNullLevel, level)
+	case was.Nullable && !c.Nullable && !rulesAt(level).notNull:
+		return errOldRule(doriserr.Analysis, "making a column NOT NULL")
 	case was.Key != c.Key && t.Keys != DuplicateKeys:
 		return needsNewTable("making column %s a part of the key", c.Name)
 	case was.Type.IsInstant() != c.Type.IsInstant() && c.Type.Kind == value.DateTime:
@@ -321,8 +321,8 @@ func (c *RenameTables) check(s *State) (relations []*Table, _ error) {
 		switch {
 		case t == nil:
 			return nil, doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", r.From)
-		case t.View != nil && s.featureLevel < 5:
-			return nil, doriserr.New(doriserr.UnknownTable, "renaming view '%s' needs feature level 5, and this cluster is at %d: finish its upgrade", r.From, s.featureLevel)
+		case t.View != nil && !s.rules().renamesViews:
+			return nil, errOldRule(doriserr.UnknownTable, "renaming a view")
 		case find(to) != nil, movesHistory && strings.HasSuffix(r.To, HistorySuffix): // a history may have taken that name
 			return nil, errNameUsed(r.To)
 		}

@@ -53,7 +53,7 @@ type BackupJob struct {
 	Error string
 	// The ids from FirstID up to NextID belong to the current attempt of a restore.
 	FirstID, NextID int64
-	// PartitionIDs are those that a running backup found when it began, from feature level 3 on.
+	// PartitionIDs are those that a running backup found when it began.
 	PartitionIDs []int64
 }
 
@@ -207,7 +207,7 @@ func (s *State) CheckRestore(db string, tables []*Table) error {
 		t.ID, t.DBID = 0, s.dbNames[db]
 		target := s.RestoreTarget(db, given)
 		if names[t.Name] || target == nil && s.Relation(t.DBID, t.Name) != nil {
-			return s.errRestoredExists(given)
+			return errRestoredExists(given)
 		}
 		names[t.Name] = true
 		if t.View != nil {
@@ -227,9 +227,6 @@ func (s *State) CheckRestore(db string, tables []*Table) error {
 	return cmp.Or(s.DatabaseByName(db).CheckNotFull(), s.checkReplicaQuota(s.dbNames[db], replicas))
 }
 
-// RestoredTimeLevel is the feature level from which a restored partition keeps the time of its last write, by which it cools.
-const RestoredTimeLevel = 7
-
 // CommitRestore adds the tables and views of an attempt, whose replicas are filled.
 type CommitRestore struct {
 	JobID, FirstID, WallMs int64
@@ -237,7 +234,7 @@ type CommitRestore struct {
 	Tables []*Table
 	// Versions and Forgotten (see ForgottenDeletes) are by partition.
 	Versions, Forgotten map[int64]int64
-	// WrittenMs has the time of each partition's last write, from RestoredTimeLevel on.
+	// WrittenMs has the time of each partition's last write, by which it cools.
 	WrittenMs map[int64]int64
 	// BootEpochs are those that the backends had before they filled the replicas.
 	BootEpochs map[int64]uint64
@@ -262,7 +259,7 @@ func (c *CommitRestore) apply(s *State) (Result, error) {
 		}
 	}
 	for _, t := range c.Tables {
-		if s.featureLevel >= restoreIntoLevel && !s.hasPlannedTarget(j.DB, t) {
+		if s.rules().restoresInto && !s.hasPlannedTarget(j.DB, t) {
 			return Result{}, doriserr.New(doriserr.Conflict, "table %s was created, dropped or renamed during the restore", t.Name)
 		}
 	}

@@ -7,9 +7,6 @@ import (
 
 var claimCommands = []*commandType{define[*ClaimNames]("claim_names", inStatement|changesCatalog)}
 
-// ClaimLevel is the feature level from which tables have claims.
-const ClaimLevel = 4
-
 // Claim reserves a table or column for one name in direct writes. Senders tell more names apart
 // than SQL does, such as a.b and a_b. A claim lapses when its table or column is renamed or dropped.
 type Claim struct {

@@ -17,12 +17,8 @@ var coldCommands = []*commandType{
 	define[*SetPartitionPolicy]("set_partition_policy", inStatement|changesCatalog),
 }
 
-const (
-	// coldLevel is the feature level from which partitions may move to S3.
-	coldLevel = 5
-	// maxColdObjects bounds the resources, and also the storage policies.
-	maxColdObjects = 1000
-)
+// maxColdObjects bounds the resources, and also the storage policies.
+const maxColdObjects = 1000
 
 // Resource is a folder in a bucket that takes cold partitions (docs/internals/protocol/cold.md).
 type Resource struct {
@@ -47,14 +43,6 @@ type StoragePolicy struct {
 	AfterS, AtMs int64
 	// Version counts its changes.
 	Version int64
-}
-
-// CheckColdLevel refuses resources and storage policies until all nodes know them.
-func (s *State) CheckColdLevel() error {
-	if s.featureLevel < coldLevel {
-		return doriserr.New(doriserr.Unsupported, "resources and storage policies need feature level %d, and this cluster is at %d: finish its upgrade", coldLevel, s.featureLevel)
-	}
-	return nil
 }
 
 // Resource finds a resource by name.
@@ -166,7 +154,7 @@ func (c *DropResource) apply(s *State) (Result, error) {
 			return Result{}, doriserr.New(doriserr.Analysis, "resource %s is used by storage policy %s: drop the policy first", c.Name, p.Name)
 		}
 	}
-	if r := s.resources[c.Name]; r != nil && s.featureLevel >= OwnerLevel {
+	if r := s.resources[c.Name]; r != nil && s.rules().ownsFolders {
 		s.rememberFolder(r)
 	}
 	delete(s.resources, c.Name)

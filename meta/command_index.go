@@ -7,8 +7,8 @@ import (
 )
 
 var indexCommands = []*commandType{
-	define[*BuildIndex]("build_index", inStatement|changesCatalog|sinceLevel2),
-	define[*EndIndexBuild]("end_index_build", inStatement|sinceLevel2),
+	define[*BuildIndex]("build_index", inStatement|changesCatalog),
+	define[*EndIndexBuild]("end_index_build", inStatement),
 }
 
 // IndexBuild is a job of BUILD INDEX. It changes no row, so the log has only its start and its end.
@@ -27,14 +27,6 @@ type IndexBuild struct {
 
 // keptIndexBuilds is how many jobs a table remembers, and so how many may be unfinished.
 const keptIndexBuilds = 32
-
-// CheckIndexBuilds refuses the commands of this file until all nodes know them.
-func (s *State) CheckIndexBuilds() error {
-	if s.featureLevel < 2 {
-		return doriserr.New(doriserr.Unsupported, "BUILD INDEX needs feature level 2, and this cluster is at %d: finish its upgrade", s.featureLevel)
-	}
-	return nil
-}
 
 // BuildIndex starts a job, whose id is Result.ID.
 type BuildIndex struct {

@@ -11,9 +11,6 @@ var lockCommands = []*commandType{
 	define[*ExpireLocks]("expire_locks", 0),
 }
 
-// lockLevel is the feature level from which there are named locks.
-const lockLevel = 5
-
 // NamedLocks are the locks of GET_LOCK. Changes replace the slices, so a copy stays as it is.
 type NamedLocks struct {
 	// Requests are in order of arrival. The first request with a name holds that lock, and the others wait.
@@ -39,14 +36,6 @@ type LockLease struct {
 
 // NamedLocks are the current requests and leases.
 func (s *State) NamedLocks() NamedLocks { return s.locks }
-
-// CheckNamedLocks reports why the cluster has no named locks yet.
-func (s *State) CheckNamedLocks() error {
-	if s.featureLevel < lockLevel {
-		return doriserr.New(doriserr.Unsupported, "named locks need feature level %d, and this cluster is at %d: finish its upgrade", lockLevel, s.featureLevel)
-	}
-	return nil
-}
 
 // Holder is the connection that holds a lock.
 func (l NamedLocks) Holder(name string) (connection uint32, held bool) {

@@ -10,18 +10,17 @@ import (
 // These commands put rows that were loaded elsewhere in the place of a table's or of some
 // partitions' (docs/internals/protocol/tables.md#replacing).
 var replaceCommands = []*commandType{
-	define[*ReplaceTable]("replace_table", inStatement|changesCatalog|sinceLevel2),
-	define[*AddTemporary]("add_temporary", inStatement|changesCatalog|sinceLevel2),
-	define[*DropTemporary]("drop_temporary", inStatement|changesCatalog|sinceLevel2),
-	define[*ReplacePartitions]("replace_partitions", inStatement|changesCatalog|sinceLevel2),
-	define[*StageOverwrite]("stage_overwrite", changesCatalog|sinceLevel2),
+	define[*ReplaceTable]("replace_table", inStatement|changesCatalog),
+	define[*AddTemporary]("add_temporary", inStatement|changesCatalog),
+	define[*DropTemporary]("drop_temporary", inStatement|changesCatalog),
+	define[*ReplacePartitions]("replace_partitions", inStatement|changesCatalog),
+	define[*StageOverwrite]("stage_overwrite", changesCatalog),
 }
 
-// CheckReplacing refuses the commands of this file until all nodes know them.
-func (s *State) CheckReplacing() error {
-	if s.featureLevel < 2 {
-		return doriserr.New(doriserr.Unsupported, "REPLACE WITH TABLE, temporary partitions and INSERT OVERWRITE need feature level 2, "+
-			"and this cluster is at %d: finish its upgrade", s.featureLevel)
+// checkReplacing precedes each command of this file.
+func (s *State) checkReplacing() error {
+	if !s.rules().replacing {
+		return errOldRule(doriserr.Unsupported, "REPLACE WITH TABLE, temporary partitions and INSERT OVERWRITE")
 	}
 	return nil
 }
@@ -37,7 +36,7 @@ type ReplaceTable struct {
 
 func (c *ReplaceTable) apply(s *State) (Result, error) {
 	d, err := s.database(c.DB)
-	if err := cmp.Or(s.CheckReplacing(), err); err != nil {
+	if err := cmp.Or(s.checkReplacing(), err); err != nil {
 		return Result{}, err
 	}
 	var both [2]*Table
@@ -87,7 +86,7 @@ type AddTemporary struct {
 
 func (c *AddTemporary) apply(s *State) (Result, error) {
 	t, err := s.partitionedTable(c.TableID)
-	if err := cmp.Or(s.CheckReplacing(), err); err != nil {
+	if err := cmp.Or(s.checkReplacing(), err); err != nil {
 		return Result{}, err
 	}
 	parts := (&AddPartitions{Partitions: c.Partitions, IfNotExists: c.IfNotExists}).Missing(t.Temporaries())
@@ -115,7 +114,7 @@ type DropTemporary struct {
 
 func (c *DropTemporary) apply(s *State) (Result, error) {
 	t, err := s.partitionedTable(c.TableID)
-	if err := cmp.Or(s.CheckReplacing(), err); err != nil {
+	if err := cmp.Or(s.checkReplacing(), err); err != nil {
 		return Result{}, err
 	}
 	var gone []*Partition
@@ -175,7 +174,7 @@ func (c *ReplacePartitions) Replaced(t *Table) (next *Table, old, added []*Parti
 
 func (c *ReplacePartitions) apply(s *State) (Result, error) {
 	t, err := s.liveTable(c.TableID)
-	if err := cmp.Or(s.CheckReplacing(), err); err != nil {
+	if err := cmp.Or(s.checkReplacing(), err); err != nil {
 		return Result{}, err
 	}
 	next, old, added, err := c.Replaced(t)

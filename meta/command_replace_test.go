@@ -27,7 +27,7 @@ func between(lower, upper string) Bounds {
 func TestReplacingNeedsLevel2(t *testing.T) {
 	r := newRoom(t)
 	for _, c := range replaceSamples() {
-		r.refused(c, doriserr.Unsupported, "feature level 2")
+		r.refused(c, doriserr.Unsupported, "feature level")
 		data, err := EncodeCommand(c, 2)
 		if err != nil {
 			t.Fatal(err)

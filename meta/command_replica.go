@@ -91,7 +91,7 @@ type AddReplica struct {
 
 func (c *AddReplica) apply(s *State) (Result, error) {
 	at, ok := s.tabletAt(c.TabletID)
-	if !ok || at.recycled && !s.TendsRecycled() {
+	if !ok || at.recycled && !s.rules().tendsRecycled {
 		return Result{}, doriserr.New(doriserr.Conflict, "tablet %d does not exist", c.TabletID)
 	}
 	if b, err := s.backend(c.BackendID); err != nil {
@@ -104,7 +104,7 @@ func (c *AddReplica) apply(s *State) (Result, error) {
 	}
 	s.book.AddReplica(at.partition.ID, c.TabletID, c.BackendID)
 	r := Replica{ID: s.newID(), BackendID: c.BackendID, Cloning: s.beginsCloning(at, c.BackendID)}
-	if r.Cloning && s.MovesAwaitLoads() {
+	if r.Cloning && s.rules().movesAwaitLoads {
 		s.book.DiscardUnnamed(s.places[at.partition.ID].tableID)
 		r.Since = s.book.NextID()
 	}
@@ -121,9 +121,6 @@ func (s *State) beginsCloning(at replicaAt, backendID int64) bool {
 	return !s.book.Empty(at.partition.ID) ||
 		slices.ContainsFunc(at.tablet.Replicas, func(r Replica) bool { return r.BackendID != backendID && !r.Cloning })
 }
-
-// MovesAwaitLoads is false at the feature levels that have no AwaitedLoad, where a move can fail a load.
-func (s *State) MovesAwaitLoads() bool { return s.featureLevel >= 3 }
 
 // AwaitedLoad is an undecided transaction that keeps a replica Cloning, or nil: it does not write
 // to the replica, and would lose its majority once that counts and another one is dropped.
@@ -165,7 +162,7 @@ func (s *State) promote(at replicaAt, wallMs int64) {
 	replicas := slices.Clone(at.tablet.Replicas)
 	for i := range replicas {
 		if replicas[i].ID == at.replica.ID {
-			replicas[i].Cloning, replicas[i].Cloned, replicas[i].Since = false, s.featureLevel >= 5, 0
+			replicas[i].Cloning, replicas[i].Cloned, replicas[i].Since = false, s.rules().marksCloned, 0
 		}
 	}
 	s.setReplicas(at, replicas)

@@ -16,14 +16,6 @@ var routineCommands = []*commandType{
 // keptRoutineLoads is how many ended jobs are remembered.
 const keptRoutineLoads = 100
 
-// CheckRoutineLoads refuses jobs until all nodes know them.
-func (s *State) CheckRoutineLoads() error {
-	if s.featureLevel < 3 {
-		return doriserr.New(doriserr.Unsupported, "Routine Load needs feature level 3, and this cluster is at %d: finish its upgrade", s.featureLevel)
-	}
-	return nil
-}
-
 // PutRoutineLoad creates a job if Job.ID is 0. Otherwise it replaces the definition and the cursors
 // of one that is paused, and still in Job.Epoch. Result.ID is the job's.
 type PutRoutineLoad struct {
@@ -32,8 +24,8 @@ type PutRoutineLoad struct {
 }
 
 func (c *PutRoutineLoad) apply(s *State) (Result, error) {
-	if err := s.CheckRoutineLoads(); err != nil {
-		return Result{}, err
+	if !s.rules().routineLoads {
+		return Result{}, errOldRule(doriserr.Unsupported, "Routine Load")
 	}
 	j := c.Job
 	if j.ID == 0 {

@@ -40,7 +40,7 @@ func TestRoutineCommandsAreEncodedWhole(t *testing.T) {
 // routineRoom has a job j on table t, which stands at offset 10 of partition 0.
 func routineRoom(t *testing.T) (*room, int64) {
 	r := newRoom(t)
-	r.refused(r.newJob("j", "t"), doriserr.Unsupported, "needs feature level 3")
+	r.refused(r.newJob("j", "t"), doriserr.Unsupported, "feature level")
 	r.s.featureLevel = 3
 	return r, r.do(r.newJob("j", "t")).ID
 }

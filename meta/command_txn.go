@@ -12,7 +12,7 @@ import (
 var txnCommands = []*commandType{
 	define[*AbortTxn]("abort_txn", sharesEntry),
 	define[*TakeOver]("take_over", 0),
-	define[*BuryGroup]("bury_group", sinceLevel2),
+	define[*BuryGroup]("bury_group", 0),
 	define[*ReleaseGroups]("release_groups", sharesEntry),
 	define[*ReleaseLost]("release_lost", inStatement),
 	define[*Tick]("tick", 0),
@@ -197,7 +197,7 @@ type CommitTxn struct {
 	Copied Copied
 	// Claim is refused with txn.ErrTokensTaken if State.TakenTokens lists any.
 	Claim txn.Claim
-	// The rest needs State.SmallCommits. Small is that of txn.Commit.
+	// Small is that of txn.Commit.
 	Small bool
 	// Name is set if the transaction was begun ahead, and is unnamed. It keeps the name if the commit
 	// is refused.
@@ -207,9 +207,9 @@ type CommitTxn struct {
 	Next [16]byte
 	// Progress is nil unless the load is a batch of a Routine Load.
 	Progress *Progress
-	// Draft takes the place of TxnID, from DraftLevel on.
+	// Draft takes the place of TxnID.
 	Draft *txn.Draft
-	// Partial is that of txn.Commit, from PartialLevel on.
+	// Partial is that of txn.Commit.
 	Partial bool
 	// LogsFull says that the publish logs have twice the memory that the leader allows them. It needs FullLogsLevel.
 	LogsFull bool
@@ -420,7 +420,7 @@ type BuryGroup struct {
 }
 
 func (c *BuryGroup) apply(s *State) (Result, error) {
-	if err := cmp.Or(s.CheckWitnessLevel(), s.checkBoot(c.BackendID, c.BootEpoch)); err != nil {
+	if err := cmp.Or(s.checkWitnesses(), s.checkBoot(c.BackendID, c.BootEpoch)); err != nil {
 		return Result{}, err
 	}
 	t, err := s.book.Bury(c.DBID, c.TableID, c.Label, txn.Owner{BackendID: c.BackendID, BootEpoch: c.BootEpoch, OwnerEpoch: 1}, c.WallMs)
@@ -479,12 +479,9 @@ type Tick struct {
 	DeltaMs int64
 	Term    uint64
 	WallMs  int64
-	// ShortenLogs says that the publish logs take too much of the leader's memory. It needs ShortLogsLevel.
+	// ShortenLogs says that the publish logs take too much of the leader's memory.
 	ShortenLogs bool
 }
-
-// ShortLogsLevel is the feature level from which the publish logs have a common limit.
-const ShortLogsLevel = 7
 
 func (c *Tick) apply(s *State) (Result, error) {
 	s.book.Tick(c.DeltaMs, c.Term, c.WallMs, &s.limits)

@@ -7,12 +7,6 @@ import (
 	"dorisgo/meta/txn"
 )
 
-// smallCommitLevel is the feature level from which a commit may be Small, and have a Name or a Next.
-const smallCommitLevel = 3
-
-// SmallCommits reports whether the cluster's feature level allows a commit in one entry of the log.
-func (s *State) SmallCommits() bool { return s.featureLevel >= smallCommitLevel }
-
 // name gives the commit's transaction to its load, unless an earlier try has. One that cannot be named
 // is discarded: the load then begins its own, and a delayed try must not store the rows again.
 func (s *State) name(c *CommitTxn) error {

@@ -10,7 +10,7 @@ import (
 // aheadRoom has a transaction that a commit began.
 func aheadRoom(t *testing.T, group *txn.GroupRecord) (*room, *txn.Txn) {
 	r := newRoom(t)
-	r.s.featureLevel = smallCommitLevel
+	r.s.featureLevel = MinLevel
 	c := r.commit(r.begin("t", "first", group), r.table("t"))
 	c.Small, c.Next = true, [16]byte{1}
 	res := r.do(c)
@@ -106,16 +106,6 @@ func TestASmallCommitIsVisibleInItsTurn(t *testing.T) {
 	r.do(&PublishDone{TxnID: large.ID, BackendIDs: []int64{r.be}})
 	if got := r.s.Txn(x.ID); got.State != txn.Visible {
 		t.Errorf("after that version it is %s", got.State)
-	}
-}
-
-func TestSmallCommitsWaitForTheirLevel(t *testing.T) {
-	r := newRoom(t)
-	r.s.featureLevel = smallCommitLevel - 1
-	for _, c := range []*CommitTxn{{Small: true}, {Next: [16]byte{1}}, {Name: &txn.Naming{}}} {
-		if r.s.MayPropose(c) == nil || r.s.MayShareEntry(c) {
-			t.Errorf("%+v may be proposed, or share an entry", c)
-		}
 	}
 }
 

@@ -5,13 +5,6 @@ import (
 	"dorisgo/meta/txn"
 )
 
-// DraftLevel is the feature level from which a commit may have a Draft.
-const DraftLevel = 5
-
-// PartialLevel is the feature level from which a commit may be Partial, and a partial update may be the member of
-// a draft. An older backend would store such a member as whole rows.
-const PartialLevel = 7
-
 // BarrierLevel is the feature level from which a draft may have a Barrier.
 const BarrierLevel = 8
 

@@ -10,7 +10,7 @@ import (
 
 func draftRoom(t *testing.T) *room {
 	r := newRoom(t)
-	r.s.featureLevel = DraftLevel
+	r.s.featureLevel = MinLevel
 	r.s.readLimits()
 	return r
 }
@@ -205,14 +205,6 @@ func TestWhenADraftIsGone(t *testing.T) {
 	r.s.StartEpoch("fe")
 	if r.s.DraftGone(late.Draft.ID, 0) {
 		t.Error("a draft is gone although replicas may prove its commit")
-	}
-}
-
-func TestDraftsWaitForTheirLevel(t *testing.T) {
-	r := draftRoom(t)
-	r.s.featureLevel--
-	if r.s.MayPropose(r.draft(1)) == nil {
-		t.Error("a draft may be proposed")
 	}
 }
 

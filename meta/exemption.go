@@ -1,13 +1,5 @@
 package meta
 
-import "dorisgo/doriserr"
-
-// ExemptionLevel is the feature level from which partitions have an Exemption, and rowsets record their growth.
-const ExemptionLevel = 7
-
-// NoExemption is the warning for a statement that refills partitions below that level.
-const NoExemption = "partition.retention_bytes may erase partitions if this statement makes the table larger: raise the property, or finish the upgrade to feature level 7"
-
 var exemptionCommands = []*commandType{
 	define[*RecordSizes]("record_sizes", inStatement|changesCatalog),
 }
@@ -33,15 +25,15 @@ func Refill(counted int64) Exemption {
 	return Exemption{Refilled: true, Pending: true, Counted: counted}
 }
 
-// HasExemptions reports whether statements mark the partitions of t that they fill.
-func (s *State) HasExemptions(t *Table) bool {
-	return s.featureLevel >= ExemptionLevel && t.Props.Dynamic.RetentionBytes != 0
+// hasExemptions reports whether statements mark the partitions of t that they fill.
+func (s *State) hasExemptions(t *Table) bool {
+	return s.rules().exemptions && t.Props.Dynamic.RetentionBytes != 0
 }
 
 // refill gives p, which is not in the State yet, the Exemption that t calls for.
 func (s *State) refill(t *Table, p *Partition, counted int64) {
 	p.Exemption = Exemption{}
-	if s.HasExemptions(t) {
+	if s.hasExemptions(t) {
 		p.Exemption = Refill(counted)
 	}
 }
@@ -64,7 +56,7 @@ type RecordSizes struct {
 
 func (c *RecordSizes) apply(s *State) (Result, error) {
 	t, err := s.liveTable(c.TableID)
-	if err != nil || !s.HasExemptions(t) {
+	if err != nil || !s.hasExemptions(t) {
 		return Result{}, err
 	}
 	next := *t
@@ -82,11 +74,4 @@ func (c *RecordSizes) apply(s *State) (Result, error) {
 	})
 	s.putTable(&next)
 	return Result{ID: t.ID}, nil
-}
-
-func (s *State) checkExemptionLevel() error {
-	if s.featureLevel < ExemptionLevel {
-		return doriserr.New(doriserr.Unsupported, "a record of the sizes of partitions needs feature level %d, and this cluster is at %d", ExemptionLevel, s.featureLevel)
-	}
-	return nil
 }

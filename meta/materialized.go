@@ -11,12 +11,8 @@ import (
 // A materialized view is a part of its table, so it is dropped, recovered, saved and sent to
 // backends with it. Its name is in the database's namespace, like that of any view.
 
-const (
-	// MaterializedLevel is the feature level from which a table may have Views.
-	MaterializedLevel = 4
-	// MaxMaterialized bounds the Views of a table.
-	MaxMaterialized = 16
-)
+// MaxMaterialized bounds the Views of a table.
+const MaxMaterialized = 16
 
 // Materialized is what a materialized view has beyond an ordinary one. Its query reads the table
 // that has the view, whichever name the text gives it.

@@ -51,7 +51,7 @@ type StageOverwrite struct {
 
 func (c *StageOverwrite) apply(s *State) (Result, error) {
 	t, err := s.liveTable(c.TableID)
-	if err := cmp.Or(s.CheckReplacing(), err); err != nil {
+	if err := cmp.Or(s.checkReplacing(), err); err != nil {
 		return Result{}, err
 	}
 	switch x := s.book.Get(c.TxnID); {
@@ -121,7 +121,7 @@ func (s *State) checkReplaced(t *Table, x *txn.Txn, parts []txn.PartitionCommit)
 	if o := t.OverwriteOf(x.ID); o != nil {
 		return cmp.Or(o.checkFits(t), s.checkUnchanged(t, o))
 	}
-	if s.featureLevel < 2 || !t.Partitioned() || x.Group != nil || x.IsLease() || hasPredicate(parts) {
+	if !s.rules().replacing || !t.Partitioned() || x.Group != nil || x.IsLease() || hasPredicate(parts) {
 		return nil
 	}
 	// A temporary partition keeps its id when it replaces another. The commit would leave its rows out.
@@ -164,7 +164,7 @@ func (s *State) switchStaged(t *Table, o *Overwrite, wallMs int64) {
 			epoch = min(epoch, g.TableEpoch)
 		}
 	}
-	if t.KeepsLabels(s.featureLevel) { // samples would follow a commit that has left out its labels
+	if s.keepsLabels(t) { // samples would follow a commit that has left out its labels
 		for _, x := range s.book.Undecided() {
 			if x.TableID == t.ID && !x.HasWAL() && !x.IsLease() {
 				epoch = min(epoch, x.TableEpoch)

@@ -9,16 +9,6 @@ import (
 // An administrator bounds what a database stores. Apply enforces the quota of replicas. Sizes are not in the State,
 // so the leader marks a database as Full, and backends then refuse its loads (docs/internals/protocol/tables.md#quotas-before-the-answer).
 
-// quotaLevel is the feature level from which a database may have quotas.
-const quotaLevel = 5
-
-// wholeQuotaLevel is the feature level from which the quota of replicas also covers schema changes, and the hidden
-// tables that follow their table.
-const wholeQuotaLevel = 6
-
-// HeldBackLevel is the feature level from which a table may be marked as Table.HeldBack.
-const HeldBackLevel = 6
-
 var quotaCommands = []*commandType{
 	define[*SetQuota]("set_quota", inStatement|changesCatalog),
 	define[*MarkFull]("mark_full", inStatement|changesCatalog),
@@ -112,7 +102,7 @@ func (s *State) replicasOf(t *Table) int64 { return s.replicasFor(t, t.chargedPa
 func (s *State) replicasFor(t *Table, parts []*Partition) (n int64) {
 	for _, p := range parts {
 		buckets := len(p.Tablets)
-		if t.Rewrite != nil && s.featureLevel >= wholeQuotaLevel {
+		if t.Rewrite != nil && s.rules().wholeQuota {
 			buckets = max(buckets, t.Rewrite.BucketsFor(p))
 		}
 		n += int64(buckets) * int64(t.Props.ReplicationNum)
@@ -124,7 +114,7 @@ func (s *State) replicasFor(t *Table, parts []*Partition) (n int64) {
 func (s *State) replicasWithHidden(t *Table) int64 {
 	n := s.replicasOf(t)
 	for _, id := range t.hiddenIDs() {
-		if hidden := s.GroupTable(id); hidden != nil && s.featureLevel >= wholeQuotaLevel {
+		if hidden := s.GroupTable(id); hidden != nil && s.rules().wholeQuota {
 			n += int64(tabletsOf(hidden.chargedPartitions())) * int64(t.Props.ReplicationNum)
 		}
 	}

@@ -37,12 +37,3 @@ func walkClaims(t *testing.T) [][]byte {
 }
 
 func TestFirstClaimWins(t *testing.T) { walkClaims(t) }
-
-func TestClaimsWaitForTheirLevel(t *testing.T) {
-	s := New()
-	for s.featureLevel = ClaimLevel - 1; s.featureLevel <= ClaimLevel; s.featureLevel++ {
-		if err := s.MayPropose(&Statement{Command: claimSamples[0]}); (err == nil) != (s.featureLevel == ClaimLevel) {
-			t.Errorf("level %d: %v", s.featureLevel, err)
-		}
-	}
-}

@@ -37,14 +37,4 @@ func walkInstants(t *testing.T) [][]byte {
 	return w.log
 }
 
-func TestInstantsWaitForTheirLevel(t *testing.T) {
-	walkInstants(t)
-	s, table := New(), &Table{Columns: []Column{{Type: instantType}}}
-	for s.featureLevel = InstantLevel - 1; s.featureLevel <= InstantLevel; s.featureLevel++ {
-		for _, c := range []Command{&CreateTable{Table: table}, &AlterTable{Table: table}, &PutView{View: table}} {
-			if err := s.MayPropose(c); (err == nil) != (s.featureLevel == InstantLevel) {
-				t.Errorf("%T at level %d: %v", c, s.featureLevel, err)
-			}
-		}
-	}
-}
+func TestInstants(t *testing.T) { walkInstants(t) }

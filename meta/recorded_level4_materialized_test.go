@@ -79,12 +79,4 @@ func walkMaterializedViews(t *testing.T) [][]byte {
 	return w.log
 }
 
-func TestMaterializedViewsWaitForTheirLevel(t *testing.T) {
-	walkMaterializedViews(t)
-	s := New()
-	for s.featureLevel = MaterializedLevel - 1; s.featureLevel <= MaterializedLevel; s.featureLevel++ {
-		if err := s.MayPropose(putMaterialized("m", &Table{ID: 1})); (err == nil) != (s.featureLevel == MaterializedLevel) {
-			t.Errorf("at level %d: %v", s.featureLevel, err)
-		}
-	}
-}
+func TestMaterializedViews(t *testing.T) { walkMaterializedViews(t) }

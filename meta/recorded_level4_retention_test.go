@@ -31,12 +31,3 @@ func walkRetention(t *testing.T) [][]byte {
 }
 
 func TestPrecommittedLoadKeepsItsPartition(t *testing.T) { walkRetention(t) }
-
-func TestNoFuturePartitionsWaitsForLevel4(t *testing.T) {
-	s := New()
-	for s.featureLevel = 3; s.featureLevel <= 4; s.featureLevel++ {
-		if err := s.MayPropose(&AlterTableProps{Props: Properties{Dynamic: Dynamic{Unit: Day}}}); (err == nil) != (s.featureLevel == 4) {
-			t.Errorf("at level %d: %v", s.featureLevel, err)
-		}
-	}
-}

@@ -9,9 +9,6 @@ func walkTTL(t *testing.T) [][]byte {
 	w := newCatalogWalk(t, 0)
 	w.create("p")
 	for _, c := range append([]Command{&AlterTableProps{TableID: w.tables[0], Props: Properties{Dynamic: Dynamic{TTL: "1h"}}}}, ttlSamples...) {
-		if (&State{featureLevel: 3}).MayPropose(c) == nil || w.s.MayPropose(c) != nil {
-			t.Errorf("%+v does not begin at level 4", c)
-		}
 		w.send(c)
 	}
 	w.send(&DropDatabase{Name: "d"})

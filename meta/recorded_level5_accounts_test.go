@@ -60,14 +60,4 @@ func walkAccounts(t *testing.T) [][]byte {
 	return w.log
 }
 
-func TestAccounts(t *testing.T) {
-	walkAccounts(t)
-	s := New()
-	for s.featureLevel = 4; s.featureLevel <= accountLevel; s.featureLevel++ {
-		for _, c := range accountSamples {
-			if err := s.MayPropose(c); (err == nil) != (s.featureLevel == accountLevel) {
-				t.Errorf("%s at level %d: %v", CommandName(c), s.featureLevel, err)
-			}
-		}
-	}
-}
+func TestAccounts(t *testing.T) { walkAccounts(t) }

@@ -58,14 +58,4 @@ func walkQuotas(t *testing.T) [][]byte {
 	return w.log
 }
 
-func TestQuotas(t *testing.T) {
-	walkQuotas(t)
-	s := New()
-	for s.featureLevel = 4; s.featureLevel <= quotaLevel; s.featureLevel++ {
-		for _, c := range quotaSamples {
-			if err := s.MayPropose(c); (err == nil) != (s.featureLevel == quotaLevel) {
-				t.Errorf("%T at level %d: %v", c, s.featureLevel, err)
-			}
-		}
-	}
-}
+func TestQuotas(t *testing.T) { walkQuotas(t) }

@@ -15,7 +15,7 @@ func walkRequired(t *testing.T) [][]byte {
 	def := *w.s.Table(id)
 	def.Columns = slices.Clone(def.Columns)
 	def.Columns[1].Nullable = false
-	if _, err := w.s.Table(id).Altered(&def, notNullLevel-1); err == nil {
+	if _, err := w.s.Table(id).Altered(&def, 4); err == nil {
 		t.Error("a column may become NOT NULL below its feature level")
 	}
 	w.send(&AlterTable{Table: &def})

@@ -39,12 +39,6 @@ func walkSites(t *testing.T) [][]byte {
 
 func TestSites(t *testing.T) {
 	walkSites(t)
-	s := New()
-	for s.featureLevel = 4; s.featureLevel <= SiteLevel; s.featureLevel++ {
-		if err := s.MayPropose(siteSamples[0]); (err == nil) != (s.featureLevel == SiteLevel) {
-			t.Errorf("at level %d: %v", s.featureLevel, err)
-		}
-	}
 	if backendToPB(&Backend{}).Site != nil || frontendToPB(&Frontend{}).Site != nil {
 		t.Error("a node without a site has a field that older builds do not know")
 	}

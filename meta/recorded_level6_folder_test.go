@@ -71,13 +71,6 @@ func TestFolderOwnership(t *testing.T) {
 	if got := s.resources["r"].Ownership; got != FolderRecovered {
 		t.Errorf("the ownership after a recovery is %d", got)
 	}
-	for s.featureLevel = OwnerLevel - 1; s.featureLevel <= OwnerLevel; s.featureLevel++ {
-		for _, c := range folderSamples {
-			if err := s.MayPropose(c); (err == nil) != (s.featureLevel == OwnerLevel) {
-				t.Errorf("%T at level %d: %v", c, s.featureLevel, err)
-			}
-		}
-	}
 }
 
 // TestEveryErasureIsRecorded replays the random walks through the catalog, with a storage policy on every partition.

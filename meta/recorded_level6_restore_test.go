@@ -83,8 +83,8 @@ func TestRestoreInto(t *testing.T) {
 	walkRestoresInto(t)
 
 	w := newHistoryWalk(t)
-	w.s.featureLevel = restoreIntoLevel - 1
-	if _, err := w.stageInto().apply(w.s); !strings.Contains(fmt.Sprint(err), "finish its upgrade") {
+	w.s.featureLevel = 5
+	if _, err := w.stageInto().apply(w.s); !strings.Contains(fmt.Sprint(err), "already exists: restore it AS") {
 		t.Errorf("at the level before: %v", err)
 	}
 }

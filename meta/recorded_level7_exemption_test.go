@@ -84,15 +84,12 @@ func TestExemptions(t *testing.T) {
 	walkExemptions(t)
 
 	for i, refill := range refills {
-		for level, bound := range map[uint32]int64{ExemptionLevel - 1: 100, ExemptionLevel: 0} {
+		for level, bound := range map[uint32]int64{6: 100, 7: 0} {
 			w := newHistoryWalk(t)
 			w.s.featureLevel = level
 			w.bound(bound)
 			if name, _ := refill(w); w.table().PartitionByName(name).Exemption != (Exemption{}) {
 				t.Errorf("case %d has an exemption at level %d, with the bound %d", i, level, bound)
-			}
-			if refused := w.s.MayPropose(sizeSamples[0]) != nil; refused != (level < ExemptionLevel) {
-				t.Errorf("at level %d, sizes are refused: %v", level, refused)
 			}
 		}
 	}

@@ -48,7 +48,7 @@ func TestADeleteRaisesTheEpochOfSeries(t *testing.T) {
 		level uint32
 		claim string
 		want  uint64
-	}{{SeriesEpochLevel, "series", 1}, {SeriesEpochLevel, "samples", 0}, {SeriesEpochLevel - 1, "series", 0}} {
+	}{{7, "series", 1}, {7, "samples", 0}, {6, "series", 0}} {
 		w := newHistoryWalk(t)
 		w.s.featureLevel = c.level
 		if got := walkSeries(w, c.claim); got != c.want {
@@ -85,7 +85,7 @@ func TestLabelsWaitForAnOverwrite(t *testing.T) {
 		level uint32
 		claim string
 		want  []txn.State
-	}{{SeriesEpochLevel, "series", waits}, {SeriesEpochLevel, "samples", passes}, {SeriesEpochLevel - 1, "series", passes}} {
+	}{{7, "series", waits}, {7, "samples", passes}, {6, "series", passes}} {
 		w := newHistoryWalk(t)
 		w.s.featureLevel = c.level
 		if got := walkOverwrite(w, c.claim); !slices.Equal(got[:len(c.want)], c.want) {
@@ -102,10 +102,10 @@ func TestLabelsDoNotWaitForADeadBackend(t *testing.T) {
 		alive bool
 		want  txn.State
 	}{
-		{SeriesEpochLevel, "series", false, txn.Aborted},
-		{SeriesEpochLevel, "series", true, txn.Prepare},
-		{SeriesEpochLevel, "samples", false, txn.Prepare},
-		{SeriesEpochLevel - 1, "series", false, txn.Prepare},
+		{7, "series", false, txn.Aborted},
+		{7, "series", true, txn.Prepare},
+		{7, "samples", false, txn.Prepare},
+		{6, "series", false, txn.Prepare},
 	} {
 		w := newHistoryWalk(t)
 		w.s.featureLevel = c.level

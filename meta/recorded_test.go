@@ -77,7 +77,7 @@ func TestRecordedLogs(t *testing.T) {
 		for i, l := range logs {
 			if !bytes.Equal(outcome(t, l.commands), l.outcome) {
 				t.Errorf(`log %d of %s has another outcome: Apply decides otherwise than a build that may run beside this one.
-Keep the old way for levels up to %d, which are released (level.go). Record a later one again:
+Keep the old way for levels up to %d, which are released (level.go, rules.go). Record a later one again:
 go test ./meta -run TestRecordedLogs -record`, i, path, releasedLevel)
 				break
 			}

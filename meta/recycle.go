@@ -15,13 +15,9 @@ type RecycledDatabase struct {
 // RecycledDatabases are the dropped databases in the order of their drops.
 func (s *State) RecycledDatabases() []*RecycledDatabase { return slices.Clone(s.recycledDBs) }
 
-// TendsRecycled reports whether tables in the recycle bin get new replicas, and the rows of their
-// async groups. Otherwise both wait for RECOVER, and no backend that has some can leave.
-func (s *State) TendsRecycled() bool { return s.featureLevel >= 2 }
-
 // GroupTable is the table that takes the rows of an async group, nil if there is none now.
 func (s *State) GroupTable(id int64) *Table {
-	if r := s.recycled[id]; r != nil && !r.Erased && s.TendsRecycled() {
+	if r := s.recycled[id]; r != nil && !r.Erased && s.rules().tendsRecycled {
 		return r.Table
 	}
 	return s.tables[id]

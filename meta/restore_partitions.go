@@ -12,26 +12,19 @@ import (
 	"dorisgo/value"
 )
 
-// restoreIntoLevel is the feature level from which RESTORE adds partitions to an existing table
+// RestoreTarget is the existing table that is to get the partitions of a saved one, or nil
 // (docs/internals/protocol/tables.md#restore-into-a-table).
-const restoreIntoLevel = 6
-
-// RestoreTarget is the existing table that is to get the partitions of a saved one, or nil.
 func (s *State) RestoreTarget(db string, saved *Table) *Table {
 	t := s.Relation(s.dbNames[db], saved.Name)
-	if s.featureLevel < restoreIntoLevel || t == nil || t.Hidden() || !t.Partitioned() || !saved.Partitioned() || len(saved.Partitions) == 0 {
+	if !s.rules().restoresInto || t == nil || t.Hidden() || !t.Partitioned() || !saved.Partitioned() || len(saved.Partitions) == 0 {
 		return nil
 	}
 	return t
 }
 
 // errRestoredExists refuses a saved table whose name is taken, but not by a RestoreTarget.
-func (s *State) errRestoredExists(saved *Table) error {
-	advice := "restore it AS another name, or drop it first"
-	if s.featureLevel < restoreIntoLevel && saved.Partitioned() {
-		advice += fmt.Sprintf(". Adding partitions to it needs feature level %d, and this cluster is at %d: finish its upgrade", restoreIntoLevel, s.featureLevel)
-	}
-	return doriserr.New(doriserr.TableExists, "Table '%s' already exists: %s", saved.Name, advice)
+func errRestoredExists(saved *Table) error {
+	return doriserr.New(doriserr.TableExists, "Table '%s' already exists: restore it AS another name, or drop it first", saved.Name)
 }
 
 // hasPlannedTarget reports whether one of CommitRestore.Tables still has the RestoreTarget of its attempt, or still has none.

@@ -8,17 +8,13 @@ import (
 	"dorisgo/meta/txn"
 )
 
-// SeriesEpochLevel is the feature level from which the commit of a DELETE raises the epoch of a table of series,
-// and an overwrite of such a table drops no labels that arrive while it runs.
-const SeriesEpochLevel = 7
-
 // HoldsSeries reports whether Prometheus' remote write has claimed t for labels. Backends remember which rows they have stored
 // there, until their partition is replaced or the table's epoch rises. The claim may have lapsed, since a table may get its name back.
 func (t *Table) HoldsSeries() bool { return t.Claim.Sent == "series" }
 
 // forgetSeries follows a commit. The epoch rises in the same Apply, so no failure can leave backends with rows that are gone.
 func (s *State) forgetSeries(t *Table, x *txn.Txn, parts []txn.PartitionCommit) {
-	if s.featureLevel < SeriesEpochLevel || !t.HoldsSeries() || x.Group != nil || !hasPredicate(parts) {
+	if !s.rules().guardsSeries || !t.HoldsSeries() || x.Group != nil || !hasPredicate(parts) {
 		return
 	}
 	next := *s.GroupTable(t.ID)
@@ -27,7 +23,7 @@ func (s *State) forgetSeries(t *Table, x *txn.Txn, parts []txn.PartitionCommit) 
 	s.putKept(&next)
 }
 
-// forgetAllSeries raises the epoch of each table of series. Without the rule of forgetSeries, that was left to
+// forgetAllSeries raises the epoch of each table of series. Without rules.guardsSeries, that was left to
 // the frontend of a DELETE, which may have died first. A needless epoch costs one row for each series.
 func (s *State) forgetAllSeries() {
 	for _, t := range s.Tables(0) {
@@ -38,14 +34,14 @@ func (s *State) forgetAllSeries() {
 }
 
 // KeepsLabels reports whether the labels that arrive during an overwrite of t wait for its end, and so are kept.
-func (t *Table) KeepsLabels(featureLevel uint32) bool {
-	return featureLevel >= SeriesEpochLevel && t.HoldsSeries() && t.Keys == DuplicateKeys
-}
+func (t *Table) KeepsLabels() bool { return t.HoldsSeries() && t.Keys == DuplicateKeys }
+
+func (s *State) keepsLabels(t *Table) bool { return s.rules().guardsSeries && t.KeepsLabels() }
 
 // checkLabelsKept refuses a commit whose labels an overwrite would drop. Until the overwrite has written its rows,
 // its frontend also holds a lease, and the commit waits for that as usual.
 func (s *State) checkLabelsKept(t *Table, x *txn.Txn) error {
-	if len(t.Overwrites) == 0 || !t.KeepsLabels(s.featureLevel) || t.OverwriteOf(x.ID) != nil || s.book.LeaseHeld(x.Tables()) {
+	if len(t.Overwrites) == 0 || !s.keepsLabels(t) || t.OverwriteOf(x.ID) != nil || s.book.LeaseHeld(x.Tables()) {
 		return nil
 	}
 	return doriserr.New(doriserr.Blocked, "an INSERT OVERWRITE of table %s has not ended yet, try again", t.Name)
@@ -55,7 +51,7 @@ func (s *State) checkLabelsKept(t *Table, x *txn.Txn) error {
 func (s *State) abortLostOverwrites(wallMs int64) {
 	for _, id := range slices.Sorted(maps.Keys(s.overwritten)) {
 		t := s.GroupTable(id)
-		if !t.KeepsLabels(s.featureLevel) {
+		if !s.keepsLabels(t) {
 			continue
 		}
 		for _, o := range t.Overwrites {

@@ -6,9 +6,6 @@ import (
 	"dorisgo/doriserr"
 )
 
-// SiteLevel is the feature level from which the metadata have the nodes' sites.
-const SiteLevel = 5
-
 // Site is where a node runs, as its keys zone and machine say. Either may be empty.
 type Site struct{ Zone, Machine string }
 

@@ -236,7 +236,7 @@ func (p placement) Tablets(partitionID, backendID int64) []int64 {
 }
 
 // LogWaitsForClones implements txn.Placement.
-func (p placement) LogWaitsForClones() bool { return p.s.featureLevel >= 3 }
+func (p placement) LogWaitsForClones() bool { return p.s.rules().logWaitsForClones }
 
 // PartitionEpoch implements txn.CommitPlacement.
 func (p placement) PartitionEpoch(tableID, partitionID int64) (uint64, bool) {

@@ -8,11 +8,7 @@ import (
 	"dorisgo/meta/txn"
 )
 
-// WitnessLevel is the feature level from which on a group may have a witness.
-const WitnessLevel = 2
-
-// WALReplicas is how many backends keep the WAL of an async group of the table, from WitnessLevel
-// on.
+// WALReplicas is how many backends keep the WAL of an async group of the table.
 func (t *Table) WALReplicas() int { return t.walReplicas(2) }
 
 // walReplicas is WALReplicas if the default is two copies from so many replicas on.
@@ -26,10 +22,9 @@ func (t *Table) walReplicas(twoFrom int32) int {
 	return 1
 }
 
-// CheckWitnessLevel refuses a second copy of the WAL while nodes of older builds may run.
-func (s *State) CheckWitnessLevel() error {
-	if s.featureLevel < WitnessLevel {
-		return doriserr.New(doriserr.Conflict, "group_commit_wal_replicas needs feature level %d, and this cluster is at %d: finish its upgrade", WitnessLevel, s.featureLevel)
+func (s *State) checkWitnesses() error {
+	if !s.rules().witnesses {
+		return errOldRule(doriserr.Conflict, "a second copy of a WAL")
 	}
 	return nil
 }
@@ -37,7 +32,7 @@ func (s *State) CheckWitnessLevel() error {
 // admitCopies checks the holders that a begin names. A witness that has restarted since it created
 // its file may have lost it, and has reported its files without this one.
 func (s *State) admitCopies(c *BeginTxn) error {
-	if err := s.CheckWitnessLevel(); err != nil {
+	if err := s.checkWitnesses(); err != nil {
 		return err
 	}
 	copies := c.Group.Copies

@@ -19,7 +19,7 @@ type holders struct {
 
 func newHolders(t *testing.T) *holders {
 	h := &holders{room: uniqueRoom(t, "")}
-	h.s.featureLevel = WitnessLevel
+	h.s.featureLevel = 2
 	h.origin, h.witness, h.other = h.do(starting("a")).ID, h.do(starting("w")).ID, h.do(starting("o")).ID
 	return h
 }
@@ -100,7 +100,7 @@ func TestWhoMayBeAWitness(t *testing.T) {
 		"is being decommissioned": func(h *holders, _ *BeginTxn) { h.do(&DecommissionBackend{ID: h.witness}) },
 		"is not registered":       func(h *holders, _ *BeginTxn) { h.do(&DropBackend{ID: h.witness}) },
 		"is its origin":           func(h *holders, c *BeginTxn) { c.Group.Copies[1].BackendID = h.origin },
-		"needs feature level 2":   func(h *holders, _ *BeginTxn) { h.s.featureLevel = 1 },
+		"feature level":           func(h *holders, _ *BeginTxn) { h.s.featureLevel = 1 },
 		"only an async group":     func(_ *holders, c *BeginTxn) { c.Group.Async = false },
 		"one on its witness":      func(_ *holders, c *BeginTxn) { c.Group.Copies = c.Group.Copies[:1] },
 		"sound one on its":        func(h *holders, c *BeginTxn) { c.Group.Copies[0].BackendID = h.other },
@@ -172,7 +172,7 @@ func TestALateBeginFails(t *testing.T) {
 	h.refused(repeated, doriserr.TxnState, "was closed")
 
 	h.s.featureLevel = 1
-	h.refused(bury, doriserr.Conflict, "needs feature level 2")
+	h.refused(bury, doriserr.Conflict, "feature level")
 }
 
 func TestWitnessedGroupsAreNeverPassed(t *testing.T) {

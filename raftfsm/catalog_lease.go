@@ -2,7 +2,6 @@ package raftfsm
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -76,11 +75,7 @@ func (g *grants) resume() {
 
 // hasLeases reports whether this cluster may use catalog leases.
 func (n *Node) hasLeases() (has bool) {
-	n.View(func(st *meta.State) {
-		all := st.Frontends()
-		hasZones := slices.ContainsFunc(all, func(f *meta.Frontend) bool { return f.Site.Zone != all[0].Site.Zone })
-		has = st.FeatureLevel() >= meta.CatalogLeaseLevel && hasZones || st.FeatureLevel() >= meta.BusyLeaseLevel && len(all) > 1
-	})
+	n.View(func(st *meta.State) { has = len(st.Frontends()) > 1 })
 	return has
 }
 
@@ -140,7 +135,7 @@ func (n *Node) wantsLease(busy bool) (wants bool) {
 	leaderID := n.Leader()
 	n.View(func(st *meta.State) {
 		self, leader := st.Frontend(n.id), st.Frontend(leaderID)
-		wants = self != nil && leader != nil && (self.Site.Zone != leader.Site.Zone || busy && st.FeatureLevel() >= meta.BusyLeaseLevel)
+		wants = self != nil && leader != nil && (self.Site.Zone != leader.Site.Zone || busy)
 	})
 	return wants && n.cfg.AskLease != nil && n.hasLeases()
 }

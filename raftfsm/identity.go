@@ -14,6 +14,7 @@ import (
 	"github.com/google/uuid"
 
 	"dorisgo/internal/fsutil"
+	"dorisgo/meta"
 )
 
 // The files of a data directory (docs/internals/format/fe-dir.md).
@@ -29,20 +30,14 @@ const (
 	firstFormat = 1
 	// formatVersion is the newest format that this build opens.
 	formatVersion = 3
-	tailLevel     = 4
 )
 
-// formatAt is a directory's format at a feature level. The format waits for the level, so that a rollback works until then.
+// formatAt is a directory's format at a feature level. The format waits for the floor, so that a rollback works until then.
 func formatAt(level uint32) int {
-	switch {
-	case level >= 6:
-		// The layout is that of format 2. The number keeps out releases up to 0.6.0, which may take a
-		// snapshot after an entry that they could not apply.
-		return 3
-	case level >= tailLevel:
-		return 2
+	if level < meta.MinLevel {
+		return firstFormat
 	}
-	return firstFormat
+	return formatVersion
 }
 
 // identity is what a directory remembers of itself: who it is, never by name

@@ -155,7 +155,7 @@ func TestDirectoriesThatAreRefused(t *testing.T) {
 		}
 	}
 	fields, _, _ := strings.Cut(string(good), `,"crc"`)
-	write(string(fsutil.WithChecksum([]byte(strings.Replace(fields, `"format": 1`, `"format": 4`, 1)))))
+	write(string(fsutil.WithChecksum([]byte(strings.Replace(fields, `"format": 3`, `"format": 4`, 1)))))
 	refused("has format 4, this build knows up to 3: start a newer build")
 	write(strings.Replace(fields, `"started"`, `"dropped": true, "started"`, 1) + "}") // as 0.5.0 writes it
 	refused("was dropped from its cluster")

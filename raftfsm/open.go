@@ -12,6 +12,7 @@ import (
 
 	"dorisgo/internal/fsutil"
 	"dorisgo/internal/logmark"
+	"dorisgo/meta"
 )
 
 // openStores opens the log, votes and snapshots.
@@ -85,10 +86,10 @@ func (n *Node) checkFiles(snaps *snapshots) (err error) {
 // allowTail reports whether the log may have a tail. If so, it first closes the directory to
 // earlier releases, which would overlook those entries.
 func (n *Node) allowTail() (bool, error) {
-	if n.fsm.level.Load() < tailLevel {
+	if n.fsm.level.Load() < meta.MinLevel {
 		return false, nil
 	}
-	return true, n.dir.raiseFormat(tailLevel)
+	return true, n.dir.raiseFormat(meta.MinLevel)
 }
 
 // followLevel raises the directory's format. A failure only warns, because a full disk must not stop the node.

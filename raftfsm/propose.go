@@ -52,8 +52,7 @@ func (n *Node) ProposeAndBegin(ctx context.Context, c meta.Command, next *meta.B
 	meta.Stamp(c, time.Now().UnixMilli())
 	var level uint32
 	var early error
-	var shares bool
-	n.View(func(st *meta.State) { level, early, shares = st.FeatureLevel(), st.MayPropose(c), st.MayShareEntry(c) })
+	n.View(func(st *meta.State) { level, early = st.FeatureLevel(), st.MayPropose(c) })
 	if err := cmp.Or(n.checkFloor(level, c), early); err != nil {
 		return meta.Result{}, err
 	}
@@ -74,7 +73,7 @@ func (n *Node) ProposeAndBegin(ctx context.Context, c meta.Command, next *meta.B
 		defer cancel()
 	}
 	p := &proposal{command: c, data: data, gaveUp: ctx.Done(), decided: make(chan answer, 1)}
-	if shares {
+	if meta.MayShareEntry(c) {
 		n.share(p, next, level)
 	} else {
 		go n.submitAlone(ctx, p)

@@ -23,34 +23,31 @@ func (l slowLog) StoreLogs(entries []*raft.Log) error {
 }
 
 // Commands that come while an entry is under way share the next one, and each gets its own
-// answer. An older build could not read such an entry.
+// answer.
 func TestCommandsShareEntries(t *testing.T) {
 	const commands = 50
-	for level, want := range map[uint32]uint64{2: commands + 1, 3: 2} {
-		synctest.Test(t, func(t *testing.T) {
-			g := newGroup(t, 1, func(c *Config) {
-				c.FeatureLevel = level
-				c.Memory = &Memory{Log: slowLog{raft.NewInmemStore()}, Snapshots: raft.NewInmemSnapshotStore()}
-			})
-			defer g.close(t)
-			time.Sleep(time.Second)
-			n, before := g.nodes[0], g.nodes[0].LastIndex()
-			var wg sync.WaitGroup
-			for id := range int64(commands + 1) {
-				wg.Go(func() {
-					_, err := n.Propose(t.Context(), &meta.AbortTxn{TxnID: id})
-					if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("[%d] not found", id)) {
-						t.Errorf("level %d: the abort of %d got %v", level, id, err)
-					}
-				})
-				synctest.Wait()
-			}
-			wg.Wait()
-			if got := n.LastIndex() - before; got != want {
-				t.Errorf("level %d: %d entries, want %d", level, got, want)
-			}
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(t, 1, func(c *Config) {
+			c.Memory = &Memory{Log: slowLog{raft.NewInmemStore()}, Snapshots: raft.NewInmemSnapshotStore()}
 		})
-	}
+		defer g.close(t)
+		time.Sleep(time.Second)
+		n, before := g.nodes[0], g.nodes[0].LastIndex()
+		var wg sync.WaitGroup
+		for id := range int64(commands + 1) {
+			wg.Go(func() {
+				_, err := n.Propose(t.Context(), &meta.AbortTxn{TxnID: id})
+				if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("[%d] not found", id)) {
+					t.Errorf("the abort of %d got %v", id, err)
+				}
+			})
+			synctest.Wait()
+		}
+		wg.Wait()
+		if got := n.LastIndex() - before; got != 2 {
+			t.Errorf("%d entries, want 2", got)
+		}
+	})
 }
 
 func TestSharedEntriesAreBounded(t *testing.T) {
@@ -71,29 +68,26 @@ func TestSharedEntriesAreBounded(t *testing.T) {
 
 // A begin follows a command in its entry, whatever becomes of that command. It gets no entry of its own.
 func TestABeginSharesAnEntry(t *testing.T) {
-	for level, want := range map[uint32]int{2: 1, 3: 2} {
-		synctest.Test(t, func(t *testing.T) {
-			log := raft.NewInmemStore()
-			g := newGroup(t, 1, func(c *Config) {
-				c.FeatureLevel = level
-				c.Memory = &Memory{Log: log, Snapshots: raft.NewInmemSnapshotStore()}
-			})
-			defer g.close(t)
-			time.Sleep(time.Second)
-			n, before := g.nodes[0], g.nodes[0].LastIndex()
-			_, err := n.ProposeAndBegin(t.Context(), &meta.AbortTxn{TxnID: 7}, &meta.BeginTxn{Label: "next"})
-			if err == nil || !strings.Contains(err.Error(), "[7] not found") {
-				t.Errorf("level %d: the abort got %v", level, err)
-			}
-			synctest.Wait()
-			var entry raft.Log
-			if err := log.GetLog(before+1, &entry); err != nil {
-				t.Fatal(err)
-			}
-			commands, err := meta.DecodeEntry(entry.Data)
-			if len(commands) != want || n.LastIndex() != before+1 || meta.CommandName(commands[0]) != "abort_txn" {
-				t.Errorf("level %d: %d entries, and the first has %v, %v", level, n.LastIndex()-before, commands, err)
-			}
+	synctest.Test(t, func(t *testing.T) {
+		log := raft.NewInmemStore()
+		g := newGroup(t, 1, func(c *Config) {
+			c.Memory = &Memory{Log: log, Snapshots: raft.NewInmemSnapshotStore()}
 		})
-	}
+		defer g.close(t)
+		time.Sleep(time.Second)
+		n, before := g.nodes[0], g.nodes[0].LastIndex()
+		_, err := n.ProposeAndBegin(t.Context(), &meta.AbortTxn{TxnID: 7}, &meta.BeginTxn{Label: "next"})
+		if err == nil || !strings.Contains(err.Error(), "[7] not found") {
+			t.Errorf("the abort got %v", err)
+		}
+		synctest.Wait()
+		var entry raft.Log
+		if err := log.GetLog(before+1, &entry); err != nil {
+			t.Fatal(err)
+		}
+		commands, err := meta.DecodeEntry(entry.Data)
+		if len(commands) != 2 || n.LastIndex() != before+1 || meta.CommandName(commands[0]) != "abort_txn" {
+			t.Errorf("%d entries, and the first has %v, %v", n.LastIndex()-before, commands, err)
+		}
+	})
 }

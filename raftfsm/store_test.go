@@ -153,10 +153,10 @@ func TestADamagedTail(t *testing.T) {
 	}
 }
 
-// An earlier release can open the directory of a killed node until the cluster has a level that it does not know.
+// An earlier release can open the directory of a killed node until the cluster is at the floor.
 func TestTheTailWaitsForItsLevel(t *testing.T) {
-	for level, format := range map[uint32]int{3: 1, 4: 2, 5: 2, 6: 3} {
-		n := mustOpen(t, t.TempDir(), func(c *Config) { c.FeatureLevel = level })
+	for level, format := range map[uint32]int{meta.MinLevel - 1: firstFormat, meta.MinLevel: formatVersion} {
+		n := mustOpen(t, t.TempDir(), builtFor(level))
 		leads(t, n)
 		index := propose(t, n, &meta.CompareState{}).Index
 		killed := filesOf(t, n).write(t)
@@ -165,7 +165,7 @@ func TestTheTailWaitsForItsLevel(t *testing.T) {
 		must(t, err)
 		commands, err := o.Commands(index)
 		inUse := o.found.number(tailGeneration) != 0
-		if len(commands) != 1 || o.id.Format != format || inUse != (level >= tailLevel) {
+		if len(commands) != 1 || o.id.Format != format || inUse != (level >= meta.MinLevel) {
 			t.Errorf("level %d: format %d, the tail is in use: %v, the last entry is %v, %v", level, o.id.Format, inUse, commands, err)
 		}
 		must(t, o.Close())

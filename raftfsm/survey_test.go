@@ -61,7 +61,7 @@ func (f files) with(path string, data []byte) files {
 	return out
 }
 
-func withTail(c *Config) { c.FeatureLevel, c.startSilence = tailLevel, time.Nanosecond }
+func withTail(c *Config) { c.startSilence = time.Nanosecond }
 
 // killedNode returns the files of a node that has a snapshot, entries in raft.db and entries in its tail, a copy of them
 // from a moment earlier, and the databases that the node has acknowledged.
@@ -209,9 +209,9 @@ func TestDamageAfterARecovery(t *testing.T) {
 
 // A feature level that comes from a snapshot or a recovery keeps older releases out, too.
 func TestTheFormatFollowsARestoredLevel(t *testing.T) {
-	newer := mustOpen(t, t.TempDir(), func(c *Config) { c.FeatureLevel = 6 })
+	newer := mustOpen(t, t.TempDir(), nil)
 	defer mustClose(t, newer)
-	older := mustOpen(t, t.TempDir(), withTail)
+	older := mustOpen(t, t.TempDir(), builtFor(meta.MinLevel-1))
 	defer mustClose(t, older)
 	leads(t, newer)
 	leads(t, older)

@@ -34,7 +34,8 @@ func (w *keyWork) init(opts *Options, cache *pebble.Cache) replica.Keys {
 	}
 }
 
-// AllowKeyRuns lets busy key indexes change to runs. Releases up to 0.4.0 refuse a root once it has one.
+// AllowKeyRuns lets busy key indexes change to runs. The first one raises the format of its root, so a backend
+// calls this only once its cluster is at the floor, and it cannot go back to an earlier release anyway.
 func (e *Engine) AllowKeyRuns() { e.keys.allowed.Store(true) }
 
 // runKeyMerges does the merges of a lane. Each asks for the next, and a sweep asks again for one that has failed.

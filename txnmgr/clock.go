@@ -103,7 +103,7 @@ func (m *Manager) advance(ctx context.Context, pause time.Duration) error {
 // logsTooLong reports whether the publish logs take more than half as much memory as the finished transactions may.
 func (m *Manager) logsTooLong() (long bool) {
 	m.cfg.Node.View(func(s *meta.State) {
-		long = m.cfg.Memory > 0 && s.PublishLogBytes() > m.cfg.Memory/2 && s.FeatureLevel() >= meta.ShortLogsLevel
+		long = m.cfg.Memory > 0 && s.PublishLogBytes() > m.cfg.Memory/2
 	})
 	return long
 }

@@ -80,9 +80,6 @@ type Manager struct {
 // keptMemberItems more, and a label that a client has chosen its length. TestCommitsFitIntoMemory checks that.
 const keptItemBytes, keptTxnItems, keptMemberItems = 17, 8, 3
 
-// Below packedLevel, a follower may be of a release that does not pack transactions, and needs these items instead.
-const packedLevel, unpackedTxnItems, unpackedMemberItems = 7, 40, 5
-
 // New returns a Manager without duties.
 func New(cfg Config) *Manager {
 	cfg.Tick = cmp.Or(max(cfg.Tick, 0), time.Second)
@@ -99,8 +96,6 @@ type Outcome struct {
 	// Index is a log index at which the state shows it.
 	Index uint64
 	Txn   *txn.Txn
-	// Next is the transaction that the commit began, if any.
-	Next *txn.Txn
 }
 
 // Commit proposes a commit, publishes it and waits up to wait for VISIBLE. It
@@ -117,8 +112,8 @@ func (m *Manager) Commit(ctx context.Context, c *meta.CommitTxn, wait time.Durat
 	if c.Draft != nil {
 		m.clock.wanted.Store(true)
 	}
-	if c.TwoPhase || len(c.Claim.Tokens) > 0 || c.Name != nil || c.Next != [16]byte{} {
-		// The time until it, its tokens or the next one expire counts from now and not from the last tick.
+	if c.TwoPhase || len(c.Claim.Tokens) > 0 {
+		// The time until it or its tokens expire counts from now and not from the last tick.
 		if err := m.advance(ctx, 0); err != nil {
 			return Outcome{}, err
 		}
@@ -128,18 +123,14 @@ func (m *Manager) Commit(ctx context.Context, c *meta.CommitTxn, wait time.Durat
 
 // keptBy returns the table of a commit, and how many items of memory the commit leaves.
 func (m *Manager) keptBy(c *meta.CommitTxn) (tableID int64, items int) {
-	perTxn, perMember := keptTxnItems, keptMemberItems
 	m.cfg.Node.View(func(s *meta.State) {
-		if s.FeatureLevel() < packedLevel {
-			perTxn, perMember = unpackedTxnItems, unpackedMemberItems
-		}
 		if d := c.Draft; d != nil {
-			tableID, items = d.TableID, perMember*d.Members.Len()
+			tableID, items = d.TableID, keptMemberItems*d.Members.Len()
 		} else if t := s.Txn(c.TxnID); t != nil {
 			tableID, items = t.TableID, t.ChosenLabelBytes()/keptItemBytes
 		}
 	})
-	return tableID, perTxn + items
+	return tableID, keptTxnItems + items
 }
 
 // Finish is the second phase of a PRECOMMITTED transaction: a commit continues as
@@ -164,7 +155,7 @@ func (m *Manager) decide(ctx context.Context, c meta.Command, small bool, wait t
 	if res.Txn == nil {
 		return Outcome{}, doriserr.New(doriserr.Internal, "BUG: %s was answered without a transaction", meta.CommandName(c))
 	}
-	out := Outcome{State: res.Txn.State, Index: res.Index, Txn: res.Txn, Next: res.Next}
+	out := Outcome{State: res.Txn.State, Index: res.Index, Txn: res.Txn}
 	if out.State == txn.Visible && (small || len(res.Txn.Awaits) > 0) {
 		out.State = txn.Committed // until it is published, and the rows of its repeats are visible too
 	}

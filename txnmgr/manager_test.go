@@ -37,22 +37,11 @@ func TestCommitIsPublished(t *testing.T) {
 }
 
 // TestCommitsArePacedToFitIntoMemory: there is room for 240 transactions, each of which stays for 180 s.
-// Below feature level 7 they need more, since a follower may be of a release that does not pack them.
-func TestCommitsArePacedToFitIntoMemory(t *testing.T) {
-	for name, tc := range map[string]struct {
-		cluster  func(*testing.T) *cluster
-		txnBytes int64
-	}{
-		"packed":   {func(t *testing.T) *cluster { return newRoundCluster(t, 2) }, 136},
-		"unpacked": {func(t *testing.T) *cluster { return newCluster(t, 1) }, 680},
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { checkPacing(t, tc.cluster(t), 240*tc.txnBytes) })
-		})
-	}
-}
+func TestCommitsArePacedToFitIntoMemory(t *testing.T) { synctest.Test(t, checkPacing) }
 
-func checkPacing(t *testing.T, c *cluster, memory int64) {
+func checkPacing(t *testing.T) {
+	const memory = 240 * 136
+	c := newRoundCluster(t, 2)
 	m := New(Config{Node: c, Orders: c, Memory: memory, Logger: slog.New(slog.DiscardHandler)})
 	defer lead(m, 1)()
 	start := time.Now()

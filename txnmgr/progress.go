@@ -41,7 +41,7 @@ func (m *Manager) published(t *txn.Txn) (all progress) {
 func (all progress) in(s *meta.State, zone string) func(int64, *txn.PartitionCommit) txn.Publishing {
 	return func(backendID int64, pc *txn.PartitionCommit) txn.Publishing {
 		b := s.Backend(backendID)
-		far := s.IsAlive(backendID) && b.Site.Zone != "" && b.Site.Zone != zone && s.FeatureLevel() >= firstPublishLevel
+		far := s.IsAlive(backendID) && b.Site.Zone != "" && b.Site.Zone != zone
 		for _, p := range all {
 			if p.backendID == backendID && p.partitionID == pc.PartitionID && (far || p.is == txn.Confirmed) {
 				return p.is
@@ -50,9 +50,6 @@ func (all progress) in(s *meta.State, zone string) func(int64, *txn.PartitionCom
 		return txn.Awaited
 	}
 }
-
-// Below firstPublishLevel, a backend may be of a release that drops unpublished rows after a recovery of the metadata.
-const firstPublishLevel = 6
 
 // debt is a version that a backend had not published at some time.
 type debt struct {

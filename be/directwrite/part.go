@@ -65,7 +65,7 @@ func (p *tablePart) rejectAll(outcome record.Outcome, reason string) {
 
 // readsTable reports whether the part has actions that depend on stored rows, and so needs a table lease.
 func (p *tablePart) readsTable() bool {
-	return p.key.HasID && p.stored.Keys == meta.UniqueKeys && p.mayLease() && (p.table.Has(record.Create) || p.table.Has(record.Update))
+	return p.key.HasID && p.stored.Keys == meta.UniqueKeys && (p.table.Has(record.Create) || p.table.Has(record.Update))
 }
 
 // mergesPoints reports whether the part's rows replace the stored ones of the same series and time.
@@ -73,8 +73,6 @@ func (p *tablePart) readsTable() bool {
 func (p *tablePart) mergesPoints() bool {
 	return p.table.Layout.Points && p.stored.Props.MergePoints && p.Places[0] == 0
 }
-
-func (p *tablePart) mayLease() bool { return p.s.writer.Sink.FeatureLevel() >= write.LeaseLevel }
 
 // asRetryable gives err a kind for which the client is told to retry, unless its token belongs to other rows.
 func asRetryable(p *tablePart, err error) error {
@@ -91,14 +89,14 @@ const leaderTries = 8
 
 // prepare checks the privilege, finds the table and its columns, and has the leader add those that good rows lack.
 func (s *Service) prepare(ctx context.Context, p *tablePart) error {
-	mostColumns, refused, claims := 0, false, s.writer.Sink.FeatureLevel() >= meta.ClaimLevel
+	mostColumns, refused := 0, false
 	var asked *meta.Table // the table as it was before the last request
 	for range leaderTries {
 		err := s.bind(ctx, p)
-		if err != nil || p.table.Good == 0 || refused || p.isComplete(claims) {
+		if err != nil || p.table.Good == 0 || refused || p.isComplete() {
 			return err
 		}
-		r := p.request(mostColumns, claims)
+		r := p.request(mostColumns)
 		if r == nil && asked != nil && asked.ID == p.stored.ID && asked.SchemaVersion == p.stored.SchemaVersion {
 			return nil
 		} else if r == nil {
@@ -150,7 +148,7 @@ func (p *tablePart) bindTo(t *meta.Table) {
 
 // getsKeyedTable reports whether the part's table is still to be made, and its documents are found by their ids.
 func (p *tablePart) getsKeyedTable() bool {
-	return p.stored.ID == 0 && p.mayLease() && slices.ContainsFunc(p.rows, func(i int32) bool {
+	return p.stored.ID == 0 && slices.ContainsFunc(p.rows, func(i int32) bool {
 		row := &p.records.Rows[i]
 		return row.Action != record.Delete && p.records.HasID(row)
 	})
@@ -172,32 +170,26 @@ func (p *tablePart) rejectActions() {
 		if !p.table.Has(action) || p.getsKeyedTable() {
 			continue
 		}
-		reason, outcome := p.key.RefusesAction(action), record.Outcome(0)
-		if reads := action == record.Update || action == record.Create && p.key.HasID; reads && !p.mayLease() {
-			reason, outcome = "the action "+action.String()+" needs feature level 4: finish the cluster's upgrade", record.Mismatched
-		}
+		reason := p.key.RefusesAction(action)
 		for _, i := range p.rows {
 			if row := &p.records.Rows[i]; row.Action == action && row.Reason == "" && reason != "" {
-				row.Outcome, row.Reason = outcome, reason
+				row.Outcome, row.Reason = 0, reason
 				p.table.Good--
 			}
 		}
 	}
 }
 
-// isComplete reports whether the part has its table and all its columns. claims says that the cluster keeps claims.
-func (p *tablePart) isComplete(claims bool) bool {
-	if !claims {
-		return !slices.Contains(p.Places, -1)
-	}
+// isComplete reports whether the part has its table and all its columns.
+func (p *tablePart) isComplete() bool {
 	return p.Names == nil && p.stored.ClaimedBy() == p.table.Sent
 }
 
 // request returns what the leader has to do for the part, or nil. mostColumns is 0 unless the leader has refused an
 // earlier request for that limit.
-func (p *tablePart) request(mostColumns int, claims bool) *fepb.EnsureTableRequest {
+func (p *tablePart) request(mostColumns int) *fepb.EnsureTableRequest {
 	h, t := p.head, p.table
-	due := claims && p.stored.ClaimedBy() != t.Sent
+	due := p.stored.ClaimedBy() != t.Sent
 	used := p.usedColumns(mostColumns)
 	if used == nil {
 		return nil
@@ -215,7 +207,7 @@ func (p *tablePart) request(mostColumns int, claims bool) *fepb.EnsureTableReque
 		if p.Unclaimed != nil {
 			wanted.Sent = p.Unclaimed[i]
 		}
-		r.Columns, due = append(r.Columns, wanted), due || p.Places[i] < 0 || claims && wanted.Sent != ""
+		r.Columns, due = append(r.Columns, wanted), due || p.Places[i] < 0 || wanted.Sent != ""
 	}
 	if !due {
 		return nil
@@ -285,7 +277,7 @@ func (p *tablePart) newGuard() *record.Guard {
 
 // comparesRows reports whether the part's rows must be compared with the stored ones, under a table lease. g may be nil.
 func (p *tablePart) comparesRows(g *record.Guard) bool {
-	return (g != nil && g.NeedsStored || p.needsNewKeys()) && p.mayLease()
+	return g != nil && g.NeedsStored || p.needsNewKeys()
 }
 
 // needsNewKeys reports whether the table's PRIMARY KEY could refuse a row. An action with an _id asks to replace its document.

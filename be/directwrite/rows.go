@@ -87,7 +87,7 @@ func (d *partSource) Open(_ context.Context, m *load.Mapping, o load.RowOptions)
 // checksRepeats reports whether the load has points in a repeated hour, and is small enough to check them under a table
 // lease.
 func (d *partSource) checksRepeats() bool {
-	return d.collisions != nil && d.stored.Keys == meta.UniqueKeys && d.mayLease() && d.convertedBytes() < d.changeLimit() &&
+	return d.collisions != nil && d.stored.Keys == meta.UniqueKeys && d.convertedBytes() < d.changeLimit() &&
 		slices.ContainsFunc(d.rows, func(i int32) bool { return d.collisions.InRepeatedHour(&d.records.Rows[i]) })
 }
 
@@ -197,7 +197,7 @@ func (d *partSource) checkCollisions(row *record.Row, b *block.Block, n int) (re
 	case d.change != nil:
 		taken := d.change.latestRow(string(b.AppendKey(nil, d.key.Columns, n))).Live
 		return d.collisions.CheckAgainst(taken, row, d.fields, b, n)
-	case d.collisions.InRepeatedHour(row) && d.mayLease():
+	case d.collisions.InRepeatedHour(row):
 		// The request is too large to look up its keys, and smaller ones may have stored either hour.
 		return d.collisions.CheckAgainst(true, row, d.fields, b, n)
 	}

@@ -7,16 +7,12 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"dorisgo/doriserr"
 	"dorisgo/load/prometheus"
 	"dorisgo/load/record"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/partition"
 )
-
-// remoteWriteLevel is the feature level from which every frontend knows the tables' layout, and notifies the backends when series are erased.
-const remoteWriteLevel = 6
 
 // seriesWrite is the part of a remote write that stores the labels of new series. It belongs to one goroutine.
 type seriesWrite struct {
@@ -33,9 +29,6 @@ type seriesWrite struct {
 func (s *Service) beginSeries(ctx context.Context, h *bepb.DirectHead) (*seriesWrite, error) {
 	if h.Protocol != prometheus.Protocol {
 		return nil, nil
-	}
-	if s.writer.Sink.FeatureLevel() < remoteWriteLevel {
-		return nil, doriserr.New(doriserr.NotAdmitted, "remote write needs feature level %d: finish the cluster's upgrade", remoteWriteLevel)
 	}
 	tables := s.writer.Tables
 	if tables.Find(h.Db, prometheus.SamplesTable) == nil || tables.Find(h.Db, prometheus.SeriesTable) == nil {

@@ -189,6 +189,15 @@ func (f *fakeStore) GroupCommit(_ context.Context, l *write.GroupLoad) (groupcom
 	return groupcommit.Ack{Async: l.Async, Visible: true}, nil
 }
 
+// claimedTable belongs to the measurement m, and each column to the field of its name, so that no write needs a leader.
+func claimedTable(t *testing.T, columns string) *meta.Table {
+	table, claim := loadtest.Table(t, columns), &meta.ClaimNames{Sent: "m"}
+	for _, c := range table.Columns {
+		claim.Columns = append(claim.Columns, meta.Claim{Sent: c.Name, Name: c.Name})
+	}
+	return claim.Applied(table)
+}
+
 func TestWrite(t *testing.T) {
 	for _, tt := range []struct{ name, user, mode, body, loads, outcome string }{
 		{"async by default", "root", "", "m v=1i 1\nm v=2i 1", "async=true urgent=true: 1, 2", "0 bad"},
@@ -199,7 +208,7 @@ func TestWrite(t *testing.T) {
 		{"an unknown mode", "root", "fast", "m v=1i 1", "", "found: fast"},
 		{"no privilege", "u", "", "m v=1i 1", "", "denied"},
 	} {
-		f, outcome := &fakeStore{t: t, table: loadtest.Table(t, "time DATETIME NOT NULL, v INT")}, ""
+		f, outcome := &fakeStore{t: t, table: claimedTable(t, "time DATETIME NOT NULL, v INT")}, ""
 		f.table.Props = meta.Properties{LightSchemaChange: true, GroupCommitIntervalMs: meta.DefaultIntervalMs}
 		f.table.Partitions = []*meta.Partition{{}}
 		w := write.NewWriter(write.Options{Tables: &write.Resolver{Catalog: catalog.New()}, Sink: &sink.Sink{}})

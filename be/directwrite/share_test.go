@@ -25,6 +25,7 @@ import (
 	"dorisgo/meta/priv"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/partition"
+	"dorisgo/value"
 )
 
 // loadTime is how long a load of slowStore takes.
@@ -111,7 +112,7 @@ type answer struct {
 }
 
 func newSlowStore(t *testing.T, columns string) *slowStore {
-	s := &slowStore{t: t, table: loadtest.Table(t, "time DATETIME(6) NOT NULL, "+columns), finished: map[string][]ingest.Result{}}
+	s := &slowStore{t: t, table: claimedTable(t, "time DATETIME(6) NOT NULL, "+columns), finished: map[string][]ingest.Result{}}
 	s.table.Props = meta.Properties{LightSchemaChange: true, GroupCommitIntervalMs: meta.DefaultIntervalMs, GroupCommitDataBytes: 64 << 20}
 	s.table.Partitions = []*meta.Partition{{}}
 	return s
@@ -209,12 +210,12 @@ func TestSharedLoads(t *testing.T) {
 		},
 		{name: "a unique key", alter: keyed, odd: sender{body: "m v=5i"}, loads: "1 5 2", answer: "g"},
 		{
-			name: "a tag outside the key", columns: "v INT, room VARCHAR(9)", odd: sender{body: "m v=5i"}, loads: "1, 2, 5", answer: "g",
+			name: "a sum under a time that is not sent", columns: "v INT, taken DATETIME DEFAULT 2020-01-01", odd: sender{body: "m v=5i"}, loads: "1, 2, 5", answer: "g",
 			alter: func(t *meta.Table) {
 				keyed(t)
-				room := &t.Columns[2]
-				room.Key = false
-				t.ColumnClaims = []meta.Claim{{ColumnID: room.UniqueID, Name: room.Name, Sent: room.Name, Tag: true}}
+				t.Keys = meta.AggregateKeys
+				t.Columns[0].Type = value.Type{Kind: value.Date}
+				t.Columns[1].Aggregation = value.Sum
 			},
 		},
 		{

@@ -42,7 +42,7 @@ func (s *Sink) NoteClock(fsmMs int64) { s.drafts.clock.Store(fsmMs) }
 // MayDraft reports whether rows that were planned on t should be tried as a draft, and returns a past time of the FSM's clock.
 func (s *Sink) MayDraft(t *meta.Table) (nowFSM int64, ok bool) {
 	_, paused := s.drafts.paused.Load(t.ID)
-	return s.drafts.clock.Load(), s.level.Load() >= meta.DraftLevel && t.Rewrite == nil && !paused && !s.Catalog.Decommissioned(s.id.BackendID)
+	return s.drafts.clock.Load(), t.Rewrite == nil && !paused && !s.Catalog.Decommissioned(s.id.BackendID)
 }
 
 // AwaitBegun is AwaitEarlier for a draft. It waits for the table's async groups that have begun so far.

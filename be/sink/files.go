@@ -25,9 +25,6 @@ type Files struct {
 	Splits func(partitionID int64) bool
 }
 
-// filesLevel is the feature level from which all backends take finished files.
-const filesLevel = 2
-
 // SetFeatureLevel records the feature level of the cluster.
 func (s *Sink) SetFeatureLevel(level uint32) { s.level.Store(level) }
 
@@ -37,7 +34,7 @@ func (s *Sink) FeatureLevel() uint32 { return s.level.Load() }
 // encoder returns what makes the rowsets of rows with the columns cols.
 func (s *Sink) encoder(cols []*bepb.ColumnDesc) encoder {
 	f := s.Files
-	if f.From == 0 || s.level.Load() < filesLevel {
+	if f.From == 0 {
 		return encode
 	}
 	return func(r *bepb.Rowset, b *block.Block, idx []int32) error {

@@ -15,20 +15,17 @@ import (
 	"dorisgo/storage/rowset"
 )
 
-// TestLargeRowsetsTravelAsFiles, but not to backends that may be of an older release.
 func TestLargeRowsetsTravelAsFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // a real stall would make a replica late
 		tb := table(meta.DuplicateKeys, []int{0}, []int64{1, 2, 3})
 		b := blockOf(tb, row{key(2), "b"}, row{nil, "null"}, row{key(1), "a"})
 		for _, tt := range []struct {
-			level uint32
-			from  int64
-			file  bool
-		}{{0, 1, false}, {1, 1, false}, {2, 1, true}, {3, 1, true}, {2, 1000, false}, {2, 0, false}} {
+			from int64
+			file bool
+		}{{1, true}, {1000, false}, {0, false}} {
 			w := &writer{}
 			s := newSink(nil, w)
 			s.Files = Files{From: tt.from, GroupBytes: 1 << 20}
-			s.SetFeatureLevel(tt.level)
 			written, err := s.Write(t.Context(), Txn{ID: 9}, tb, b, false)
 			if err != nil {
 				t.Fatal(err)

@@ -45,9 +45,7 @@ func (w *Writer) mayForward(g *GroupLoad) bool {
 	if !g.Forward || w.Forwarder == nil || g.Block == nil || g.Token.Key != 0 || g.Switched != "" || w.ForceSync() {
 		return false
 	}
-	// An older backend would let an urgent load wait for the table's interval.
-	understood := g.Async || !g.Urgent || w.Sink.FeatureLevel() >= meta.ForwardLevel
-	return understood && g.Block.Bytes() <= min(maxForwardBytes, int(g.Table.Props.GroupCommitDataBytes))
+	return g.Block.Bytes() <= min(maxForwardBytes, int(g.Table.Props.GroupCommitDataBytes))
 }
 
 // forward offers a load to its table's backend. If handled is false, nothing is stored, and the load must join a group here.

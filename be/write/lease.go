@@ -22,8 +22,6 @@ import (
 )
 
 const (
-	// LeaseLevel is the feature level from which the leader serves the leases of backends.
-	LeaseLevel = 4
 	// leaseTime is how long the writers of a table wait for a backend that died with its lease.
 	leaseTime, leaseRenewal = 5 * time.Second, time.Second
 	// roundTime bounds a round, and roundWait bounds its waits for earlier async rows and for VISIBLE.

@@ -96,7 +96,6 @@ func (w *Writer) memberOf(ctx context.Context, n *TxnLoad, blocks *readAhead, co
 	madeFSM, ok := w.Sink.MayDraft(n.Table)
 	traits := txn.Traits{
 		Large: !n.Small, Token: n.Token.Key != 0 || n.Token.Derive != nil, Temporary: n.Table.OfTemporary, OwnCommit: n.TwoPhase || n.Job.Progress != nil,
-		ChangesRows: n.Partial != nil && w.Sink.FeatureLevel() < meta.PartialLevel,
 	}
 	if !ok || !traits.MayShare(n.Label, n.RequestID, txn.BackendStreaming) {
 		return nil

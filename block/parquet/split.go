@@ -285,7 +285,7 @@ func (c *cutter) end() []byte {
 	return c.shape
 }
 
-// SplitDocuments makes a file that only builds with feature level 5 read. It must precede the first rows.
+// SplitDocuments makes a file whose VARIANT columns are split. It must precede the first rows.
 func (w *Writer) SplitDocuments() {
 	w.splits, w.time = true, slices.IndexFunc(w.cols, func(c value.Column) bool { return c.Type.Kind == value.DateTime })
 }

@@ -47,18 +47,12 @@ func (u *User) Check(rule string, on meta.Scope) error {
 // Rights are the user's current privileges.
 func (u *User) Rights() priv.Rights { return priv.Of(u.Catalog.Snapshot(), u.Vars.User) }
 
-// podIdentityLevel is the feature level from which all nodes can read the property that asks for the pod's identity.
-const podIdentityLevel = 5
-
 // CheckBucket decides whether the user may have backends send requests to a bucket: they reach hosts
 // that clients do not, and may have an identity of their own. whiteList is s3_load_endpoint_white_list.
 func (u *User) CheckBucket(whiteList string, bucket *filestore.S3) error {
 	if bucket.PodIdentity {
 		if err := u.Check("S3 POD IDENTITY", meta.Scope{}); err != nil {
 			return doriserr.New(doriserr.KindOf(err), "%s: give s3.access_key and s3.secret_key in place of s3.credentials_provider_type", err)
-		}
-		if u.Catalog.FeatureLevel() < podIdentityLevel {
-			return doriserr.New(doriserr.Unsupported, "s3.credentials_provider_type needs feature level %d: finish the upgrade of all nodes", podIdentityLevel)
 		}
 	}
 	endpoint := bucket.Endpoint

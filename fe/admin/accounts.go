@@ -87,15 +87,9 @@ func (s *request) alterUser(st *ddl.AlterUser) (meta.Command, error) {
 // maxUserComment bounds the comment of a user, in bytes.
 const maxUserComment = 4096
 
-// fitOptions returns the options that can be stored, and warns of those that do less than they say.
+// fitOptions returns the options as they are stored, and warns of those that do less than they say.
 func (s *request) fitOptions(u *meta.User, given []meta.UserOption) (options []meta.UserOption) {
-	var early error
-	s.Catalog.View(func(state *meta.State) { early = state.CheckAccounts() })
 	for _, o := range given {
-		if o.Kind == meta.SetComment && early != nil { // earlier releases take a comment too
-			s.user.Warn("the comment is not stored: " + early.Error())
-			continue
-		}
 		if len(o.Text) > maxUserComment {
 			s.user.Warn(fmt.Sprintf("the comment was cut to %d bytes", maxUserComment))
 		}

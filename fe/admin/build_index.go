@@ -15,9 +15,6 @@ func (s *request) buildIndex(st *ddl.BuildIndex) (meta.Command, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.Catalog.View(func(state *meta.State) { err = state.CheckIndexBuilds() }); err != nil {
-		return nil, err
-	}
 	i := slices.IndexFunc(t.Indexes, func(x meta.Index) bool { return !x.Kind.IsConstraint() && strings.EqualFold(x.Name, st.Index) })
 	if i < 0 {
 		return nil, doriserr.New(doriserr.Analysis, "table %s has no index '%s'", t.Name, st.Index)

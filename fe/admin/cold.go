@@ -38,13 +38,11 @@ func (s *request) coldStatement(ctx context.Context, st *ddl.ColdStatement) erro
 	var policy *meta.StoragePolicy
 	var noResource, noPolicy error
 	s.Catalog.View(func(state *meta.State) {
-		err = state.CheckColdLevel()
 		resource, noResource = state.Resource(st.Name)
 		policy, noPolicy = state.StoragePolicy(st.Name)
 	})
 	var c meta.Command
 	switch kind, _ := ddl.About(st); {
-	case err != nil:
 	case kind == "DROP RESOURCE":
 		c = &meta.DropResource{Name: st.Name, IfExists: st.Lenient}
 		s.warnOfObjectsLeft(ctx, resource)
@@ -102,7 +100,7 @@ func (s *request) putResource(ctx context.Context, st *ddl.ColdStatement, old *m
 		found, err = s.probeResource(ctx, &r, parsed.S3.Endpoint)
 	}
 	// A folder that already has rows may be in use by a release that writes no tokens.
-	if len(found.GetPartitionIds()) == 0 && s.checkOwnerLevel() == nil {
+	if len(found.GetPartitionIds()) == 0 {
 		r.Ownership = meta.FolderOwned
 	}
 	return &meta.PutResource{Resource: r, IfNotExists: st.Lenient}, err
@@ -181,15 +179,7 @@ func (s *request) probeResource(ctx context.Context, r *meta.Resource, endpoint 
 	return s.UseResource(ctx, r, &bepb.ResourceRequest{Action: bepb.ResourceRequest_LIST})
 }
 
-func (s *request) checkOwnerLevel() (err error) {
-	s.Catalog.View(func(st *meta.State) { err = st.CheckOwnerLevel() })
-	return err
-}
-
 func (s *request) claimResource(ctx context.Context, r *meta.Resource) error {
-	if err := s.checkOwnerLevel(); err != nil {
-		return err
-	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	strays, err := s.ClaimResource(ctx, r)

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -24,7 +23,7 @@ func (s *request) addPartitions(st *ddl.AddPartitions) (meta.Command, error) {
 	s.warnOfUndated(t, &t.Props.Dynamic, parts)
 	s.WarnOfKeptHistory(s.user, t, Overlapping(parts))
 	if st.Temporary {
-		return &meta.AddTemporary{TableID: t.ID, Partitions: parts, IfNotExists: st.Defs[0].IfNotExists}, cmp.Or(s.CheckReplacing(), s.Partitions.Place(t, parts, buckets))
+		return &meta.AddTemporary{TableID: t.ID, Partitions: parts, IfNotExists: st.Defs[0].IfNotExists}, s.Partitions.Place(t, parts, buckets)
 	}
 	return &meta.AddPartitions{TableID: t.ID, Partitions: parts, IfNotExists: st.Defs[0].IfNotExists}, s.Partitions.Place(t, parts, buckets)
 }
@@ -37,9 +36,6 @@ func (s *request) dropPartitions(ctx context.Context, st *ddl.DropPartitions) er
 		return err
 	}
 	if st.Temporary {
-		if err := s.CheckReplacing(); err != nil {
-			return err
-		}
 		return s.changeForLoads(ctx, &meta.DropTemporary{TableID: t.ID, Names: st.Partitions, IfExists: st.IfExists})
 	}
 	wait, cancel := context.WithTimeout(ctx, ChangeTimeout)

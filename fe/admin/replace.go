@@ -6,22 +6,14 @@ import (
 	"fmt"
 
 	"dorisgo/doriserr"
-	"dorisgo/fe/access"
 	"dorisgo/meta"
 	"dorisgo/sql/ddl"
 )
 
-// CheckReplacing is meta.State.CheckReplacing. It comes before a proposal: a frontend of an older
-// build would stop at the command.
-func (s *Server) CheckReplacing() (err error) {
-	s.Catalog.View(func(st *meta.State) { err = st.CheckReplacing() })
-	return err
-}
-
 // replaceTable shows the new table with all rows that were acknowledged for it. It answers once no
 // group takes rows under the old names.
 func (s *request) replaceTable(ctx context.Context, st *ddl.ReplaceTable) error {
-	if err := cmp.Or(s.user.CatchUp(ctx), s.CheckReplacing()); err != nil {
+	if err := s.user.CatchUp(ctx); err != nil {
 		return err
 	}
 	other := ddl.TableName{DB: st.Name.DB, Table: st.With}
@@ -60,7 +52,7 @@ func (s *request) replaceTable(ctx context.Context, st *ddl.ReplaceTable) error 
 
 // replacePartitions checks the statement first, since a new epoch ends the table's groups.
 func (s *request) replacePartitions(ctx context.Context, st *ddl.ReplacePartitions) error {
-	if err := cmp.Or(s.user.CatchUp(ctx), s.CheckReplacing()); err != nil {
+	if err := s.user.CatchUp(ctx); err != nil {
 		return err
 	}
 	t, err := s.user.TableOf(st.Name)
@@ -73,7 +65,7 @@ func (s *request) replacePartitions(ctx context.Context, st *ddl.ReplacePartitio
 		err = s.checkReplacedOnce(t, added)
 	}
 	if err == nil {
-		err = s.PrepareRefill(ctx, s.user, t)
+		err = s.PrepareRefill(ctx, t)
 	}
 	if err != nil {
 		return err
@@ -97,12 +89,8 @@ func (s *request) replacePartitions(ctx context.Context, st *ddl.ReplacePartitio
 }
 
 // PrepareRefill precedes a statement that replaces partitions of t, so that partition.retention_bytes erases nothing because of it.
-func (s *Server) PrepareRefill(ctx context.Context, user *access.User, t *meta.Table) error {
-	switch {
-	case t.Props.Dynamic.RetentionBytes == 0:
-		return nil
-	case s.Catalog.FeatureLevel() < meta.ExemptionLevel:
-		user.Warn(fmt.Sprintf("in table %s, %s", t.Name, meta.NoExemption))
+func (s *Server) PrepareRefill(ctx context.Context, t *meta.Table) error {
+	if t.Props.Dynamic.RetentionBytes == 0 {
 		return nil
 	}
 	return s.RecordCounted(ctx, t)

@@ -35,10 +35,6 @@ func (s *request) routineDatabase(ctx context.Context, named string) (db string,
 	if err := s.user.CatchUp(ctx); err != nil {
 		return "", err
 	}
-	s.Catalog.View(func(st *meta.State) { err = st.CheckRoutineLoads() })
-	if err != nil {
-		return "", err
-	}
 	return s.user.DatabaseOf(ddl.TableName{DB: named})
 }
 

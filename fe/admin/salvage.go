@@ -28,8 +28,6 @@ const (
 	salvageTimeout = time.Hour
 	// repairedWait is how long it waits for the heartbeat that reports the replica as repaired.
 	repairedWait = 10 * time.Second
-	// supersedeLevel is the feature level from which every backend can read the record of a superseded replica.
-	supersedeLevel = 3
 )
 
 // Salvage has a row for each damaged rowset, and each range of missing versions, of a tablet that no replica can make up for. If the
@@ -202,9 +200,6 @@ func (j *salvageJob) supersede(ctx context.Context, best *salvagedReplica) error
 	others := slices.DeleteFunc(slices.Clone(j.replicas), func(r *salvagedReplica) bool { return r == best })
 	if len(others) == 0 && !best.superseded {
 		return nil
-	}
-	if level := j.Catalog.FeatureLevel(); level < supersedeLevel {
-		return doriserr.New(doriserr.Unsupported, "a tablet with several replicas needs feature level %d, and this cluster is at %d: finish its upgrade", supersedeLevel, level)
 	}
 	// Until the last replica is marked it may heal, and a clone from it removes a mark. The second round finds that.
 	for range 2 {

@@ -21,9 +21,7 @@ func (s *request) alterDefinition(ctx context.Context, st *ddl.AlterTable) error
 			return err
 		}
 	}
-	s.Catalog.View(func(state *meta.State) {
-		st.SpellsKeys = s.mayBeMigrationTool() && state.FeatureLevel() >= meta.KeySpellingLevel
-	})
+	st.SpellsKeys = s.mayBeMigrationTool()
 	if err := s.prepareRewrite(ctx, st); err != nil {
 		return err
 	}
@@ -74,7 +72,7 @@ func (s *request) prepareRewrite(ctx context.Context, st *ddl.AlterTable) error 
 	t, err := s.user.TableOf(st.Name)
 	if err == nil && t.Props.Dynamic.RetentionBytes != 0 && t.Rewrite == nil {
 		if def, _, err := st.Build(t, time.Now().In(s.user.Vars.Location())); err == nil && s.needsRewrite(t, def, st.Distribution != nil) {
-			return s.PrepareRefill(ctx, s.user, t)
+			return s.PrepareRefill(ctx, t)
 		}
 	}
 	return nil // the statement reports its own errors

@@ -246,9 +246,6 @@ func (s *Server) AwaitErasure(ctx context.Context, user *access.User, t *meta.Ta
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ChangeTimeout)
 	defer cancel()
 	r := &request{s, user}
-	if s.Catalog.FeatureLevel() < meta.SeriesEpochLevel {
-		return r.changeForLoads(ctx, &meta.RaiseTableEpoch{TableID: t.ID})
-	}
 	if err := s.Catalog.CatchUp(ctx, true); err != nil {
 		return err
 	}

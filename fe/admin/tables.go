@@ -41,7 +41,7 @@ func (s *request) createTable(st *ddl.CreateTable) (meta.Command, error) {
 		return nil, err
 	}
 	t.Props.AutoBucket = auto
-	if err := cmp.Or(s.checkWALReplicas(&t.Props), prop.AddHiddenColumns(t)); err != nil {
+	if err := prop.AddHiddenColumns(t); err != nil {
 		return nil, err
 	}
 	t.DBID, t.HashVersion = db.ID, value.HashVersion
@@ -89,14 +89,6 @@ func (s *request) propTarget(t *meta.Table) *prop.Target {
 	}
 }
 
-// checkWALReplicas keeps a property that older builds cannot read out of the log.
-func (s *request) checkWALReplicas(p *meta.Properties) (err error) {
-	if p.GroupCommitWALReplicas != 0 {
-		s.Catalog.View(func(st *meta.State) { err = st.CheckWitnessLevel() })
-	}
-	return err
-}
-
 // alterTable changes table properties.
 func (s *request) alterTable(st *ddl.AlterTableSet) (*meta.AlterTableProps, error) {
 	t, err := s.user.TableOf(st.Name)
@@ -105,9 +97,6 @@ func (s *request) alterTable(st *ddl.AlterTableSet) (*meta.AlterTableProps, erro
 	}
 	props, err := prop.Alter(s.propTarget(t), t.Props, st.Properties)
 	if err != nil {
-		return nil, err
-	}
-	if err := s.checkWALReplicas(&props); err != nil {
 		return nil, err
 	}
 	if props.ReplicationNum > t.Props.ReplicationNum {

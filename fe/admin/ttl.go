@@ -85,7 +85,7 @@ func lag(zone, other *time.Location, at time.Time) time.Duration {
 func (s *request) retentionZone() string {
 	zone := s.user.Vars.Location()
 	global, err := s.Catalog.Zone()
-	if err != nil || s.Catalog.FeatureLevel() < meta.RetentionZoneLevel || lag(zone, global, time.Now()) <= 0 {
+	if err != nil || lag(zone, global, time.Now()) <= 0 {
 		return ""
 	}
 	return zone.String()

@@ -90,7 +90,7 @@ func (m *Maker) claim(ctx context.Context, r *fepb.EnsureTableRequest) error {
 	}
 	var t *meta.Table
 	m.view(func(st *meta.State) {
-		if db := st.DatabaseByName(r.Db); db != nil && st.MayPropose(c) == nil {
+		if db := st.DatabaseByName(r.Db); db != nil {
 			t = st.Relation(db.ID, r.Table)
 		}
 	})

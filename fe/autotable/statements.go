@@ -8,7 +8,6 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/prop"
 	"dorisgo/rpc/fepb"
-	"dorisgo/sql/inverted"
 	"dorisgo/sql/token"
 )
 
@@ -59,7 +58,7 @@ func createTable(r *fepb.EnsureTableRequest, db *meta.Database, level uint32) st
 	var columns, key []string
 	for i, c := range r.Columns {
 		typ := c.Type
-		if level >= meta.InstantLevel && strings.HasPrefix(typ, "DATETIME") {
+		if strings.HasPrefix(typ, "DATETIME") {
 			typ += " WITH LOCAL TIME ZONE"
 		}
 		columns = append(columns, quoted(c.Name)+" "+typ+comment(c.Name, c.Sent))
@@ -69,23 +68,19 @@ func createTable(r *fepb.EnsureTableRequest, db *meta.Database, level uint32) st
 	}
 	definition := strings.Join(columns, ", ")
 	if r.Searched != "" {
-		escapes := ""
-		if level >= inverted.EscapesLevel {
-			escapes = ignoreEscapes
-		}
-		definition += fmt.Sprintf(wordIndex, quoted(r.Searched), escapes)
+		definition += fmt.Sprintf(wordIndex, quoted(r.Searched), ignoreEscapes)
 	}
 	if r.Indexed != "" {
 		definition += fmt.Sprintf(idIndex, quoted(r.Indexed))
 	}
 	properties := ""
-	if r.Series && level >= meta.SeriesLevel {
+	if r.Series {
 		properties = ", " + seriesKey(append(tagsOf(r.Columns), r.Time))
 	}
 	if r.Points && level >= meta.RetryLevel {
 		properties += ", 'merge_points' = 'true'"
 	}
-	if r.Searched != "" && level >= meta.SplitLevel {
+	if r.Searched != "" {
 		properties += ", 'split_variants' = 'true'"
 	}
 	if r.Time != "" && db != nil && db.TTL != "" {

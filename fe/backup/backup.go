@@ -116,9 +116,7 @@ func (j *Jobs) PrepareBackup(ctx context.Context, job *meta.BackupJob) (tables [
 	}
 	j.Node.View(func(st *meta.State) {
 		tables, err = tablesToSave(st, job)
-		if st.FeatureLevel() >= 3 {
-			job.PartitionIDs = partitionIDs(tables)
-		}
+		job.PartitionIDs = partitionIDs(tables)
 	})
 	return tables, err
 }
@@ -204,9 +202,7 @@ func (r *run) moment(st *meta.State) (*bepb.Manifest, map[*meta.Backend][]*bepb.
 		for _, p := range t.Partitions {
 			v, _ := st.PartitionVersion(p.ID)
 			m.Versions[p.ID], m.Forgotten[p.ID] = v.Visible, st.ForgottenDeletes(p.ID)
-			if m.FeatureLevel >= meta.RestoredTimeLevel {
-				m.WrittenMs[p.ID] = v.VisibleTimeMs
-			}
+			m.WrittenMs[p.ID] = v.VisibleTimeMs
 		}
 		tablets, err := new(plan.Query).Tablets(st, t)
 		if err != nil {

@@ -30,10 +30,8 @@ import (
 const (
 	// maxFailures is how many attempts may fail under one leader. Waiting does not count.
 	maxFailures = 6
-	// maxRunning is how many jobs run at a time without taking turns; others are pending.
+	// maxRunning is how many restores run at a time; others are pending. Backups take turns on the backends, but restores need ADMIN_PRIV, and take none.
 	maxRunning = 4
-	// turnsLevel is the feature level from which backends let backups take turns. Restores, which need ADMIN_PRIV, take none.
-	turnsLevel = 5
 )
 
 // Jobs is safe for concurrent use.
@@ -112,9 +110,8 @@ func (j *Jobs) Lead(ctx context.Context, _ uint64) {
 	j.mu.Unlock()
 	for retry.Sleep(ctx, j.Every) {
 		var jobs []*meta.BackupJob
-		var level uint32
 		j.mu.Lock() // first, or a job that has just ended would start again
-		j.Node.View(func(st *meta.State) { jobs, level = st.BackupJobs(), st.FeatureLevel() })
+		j.Node.View(func(st *meta.State) { jobs = st.BackupJobs() })
 		jobs = slices.DeleteFunc(jobs, func(job *meta.BackupJob) bool { return job.Ended })
 		for id, r := range j.running {
 			if !slices.ContainsFunc(jobs, func(job *meta.BackupJob) bool { return job.ID == id }) {
@@ -122,7 +119,7 @@ func (j *Jobs) Lead(ctx context.Context, _ uint64) {
 			}
 		}
 		for _, job := range jobs {
-			if j.running[job.ID] == nil && j.hasRoom(job, level) {
+			if j.running[job.ID] == nil && j.hasRoom(job) {
 				ctx, cancel := context.WithCancel(ctx)
 				r := &run{Jobs: j, job: job, cancel: cancel, failed: map[int64]int{}}
 				j.running[job.ID] = r
@@ -134,10 +131,7 @@ func (j *Jobs) Lead(ctx context.Context, _ uint64) {
 }
 
 // hasRoom reports whether a job may begin. The caller holds j.mu.
-func (j *Jobs) hasRoom(job *meta.BackupJob, level uint32) bool {
-	if level < turnsLevel {
-		return len(j.running) < maxRunning
-	}
+func (j *Jobs) hasRoom(job *meta.BackupJob) bool {
 	restores := 0
 	for _, r := range j.running {
 		if r.job.Restore {

@@ -40,9 +40,7 @@ type restoration struct {
 	// routineLoads are the saved jobs, by the snapshot's id of their table.
 	routineLoads map[int64][]*meta.RoutineLoad
 	// ids is how many new ones they need.
-	ids int64
-	// level is the cluster's feature level.
-	level     uint32
+	ids       int64
 	omissions []omission
 }
 
@@ -101,7 +99,6 @@ func (j *Jobs) plan(ctx context.Context, job *meta.BackupJob) (*restoration, err
 		return nil, err
 	}
 	st := meta.CopyOf(j.Node)
-	p.level = st.FeatureLevel()
 	p.findExisting(st, job)
 	err = p.place(st, job.DB, j.Router.Health())
 	if err == nil && j.Beats != nil {
@@ -131,7 +128,7 @@ func renew(t *meta.Table, job *meta.BackupJob) {
 }
 
 // create prepares a saved table that does not exist.
-func (p *restoration) create(st *meta.State, t *meta.Table, job *meta.BackupJob) {
+func (p *restoration) create(t *meta.Table, job *meta.BackupJob) {
 	if !job.KeepDynamic && !t.Hidden() && (t.HasRetention() || t.Props.Dynamic.Enable) {
 		p.omit(t, `retention and dynamic partitions are switched off: set them again, or restore with "reserve_dynamic_partition_enable" = "true"`)
 	}
@@ -140,10 +137,8 @@ func (p *restoration) create(st *meta.State, t *meta.Table, job *meta.BackupJob)
 		switch mayBeCold := t.PolicyOf(part) != ""; {
 		case t.Props.Dynamic.RetentionBytes == 0:
 			part.Exemption = meta.Exemption{}
-		case mayBeCold && st.HasExemptions(t): // it comes back to the disks
+		case mayBeCold: // it comes back to the disks
 			part.Exemption = meta.Refill(0)
-		case mayBeCold:
-			p.omit(t, meta.NoExemption)
 		}
 	}
 }
@@ -161,14 +156,11 @@ func (p *restoration) findExisting(st *meta.State, job *meta.BackupJob) {
 		}
 		kept = append(kept, t)
 		if target == nil {
-			p.create(st, t, job)
+			p.create(t, job)
 			continue
 		}
 		named := slices.ContainsFunc(job.Tables, func(n meta.BackupTable) bool { return cmp.Or(n.Alias, n.Name) == t.Name && len(n.Partitions) > 0 })
 		p.omitFromExisting(st, t, target, !named)
-		if job.KeepDynamic && target.Props.Dynamic.RetentionBytes != 0 && !st.HasExemptions(target) {
-			p.omit(t, meta.NoExemption)
-		}
 		renew(t, job)
 		p.into[t] = target
 		t.Views, t.Dropped = nil, nil
@@ -198,9 +190,6 @@ func (p *restoration) place(st *meta.State, db string, health router.Health) err
 				p.omit(t, "storage policy %s is left out, because this cluster lacks it: create it, and set it again", *name)
 				*name = ""
 			}
-		}
-		if p.level < meta.RestoredTimeLevel && cmp.Or(p.into[t], t).Cools() {
-			p.omit(t, "the restored partitions move to S3 at once, whatever their cooldown_ttl: finish the upgrade to feature level %d first", meta.RestoredTimeLevel)
 		}
 		if p.into[t] == nil {
 			checkPolicy(&t.Props.StoragePolicy)
@@ -307,7 +296,7 @@ func (p *restoration) number(jobID, first int64) (map[int64][]*bepb.RestoreTable
 		for _, part := range t.KeptPartitions() {
 			old := renumber(&part.ID)
 			c.Versions[part.ID], c.Forgotten[part.ID] = p.manifest.Versions[old], p.manifest.Forgotten[old]
-			if p.level >= meta.RestoredTimeLevel && c.Versions[part.ID] > txn.FirstVersion {
+			if c.Versions[part.ID] > txn.FirstVersion {
 				c.WrittenMs[part.ID] = cmp.Or(p.manifest.WrittenMs[old], p.manifest.MomentMs)
 			}
 			for _, tablet := range part.Tablets {

@@ -165,7 +165,7 @@ func (c *Cooler) planVisit(p aged, t *meta.Tablet, h *history, now time.Time) (W
 		v.version, v.location = p.version, p.resource.Location
 		return cooling, v
 	// A compaction that can wait also waits for an owner, since it would only add objects.
-	case state.debt == tablet.UrgentDebt && p.mayCompact,
+	case state.debt == tablet.UrgentDebt,
 		state.debt == tablet.SomeDebt && p.resource.Ownership == meta.FolderOwned && h.hasTurn(t.ID, p.written, now):
 		v.debt = state.debt
 		return compacting, v
@@ -196,8 +196,6 @@ type aged struct {
 	written  time.Time
 	tableID  int64
 	resource *meta.Resource
-	// mayCompact says that the feature level allows a rewrite of cold files.
-	mayCompact bool
 	// due says that all its rows were written before the policy's limit. late says that it is old and quiet, but has newer ones.
 	due, late bool
 }
@@ -214,7 +212,7 @@ func (c *Cooler) partitionsOf(t *meta.Table, now time.Time) (parts []aged) {
 				}
 				resource, _ := st.Resource(policy.Resource) // a policy keeps its resource from being dropped
 				byPolicy[policy] = append(byPolicy[policy], aged{
-					Partition: p, version: v.Visible, written: time.UnixMilli(v.VisibleTimeMs), tableID: t.ID, resource: resource, mayCompact: st.FeatureLevel() >= meta.OwnerLevel,
+					Partition: p, version: v.Visible, written: time.UnixMilli(v.VisibleTimeMs), tableID: t.ID, resource: resource,
 				})
 			}
 		}

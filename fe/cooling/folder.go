@@ -32,10 +32,7 @@ type folder struct {
 func (c *Cooler) keepFolders(ctx context.Context) {
 	var sweeps sync.WaitGroup
 	defer sweeps.Wait()
-	var older olderErasures
-	older.record(ctx, c.Node)
 	for known := map[int64]*folder{}; retry.Sleep(ctx, c.Every); {
-		older.record(ctx, c.Node)
 		var resources []*meta.Resource
 		c.Node.View(func(st *meta.State) {
 			if c.knowsDirectory(st) {
@@ -183,7 +180,7 @@ func (c *Cooler) RecordDirectory(ctx context.Context, catalogChanged func() <-ch
 		changed := catalogChanged()
 		var known, needed bool
 		c.Node.View(func(st *meta.State) {
-			known, needed = c.knowsDirectory(st), st.FeatureLevel() >= meta.OwnerLevel && len(st.Resources()) > 0
+			known, needed = c.knowsDirectory(st), len(st.Resources()) > 0
 		})
 		if known {
 			return

@@ -103,7 +103,7 @@ func (s *site) resource() (r *meta.Resource) {
 // TestOnlyTheOwnerDeletes begins with the running cluster a. Its copy b has another fingerprint after "copy", and the same after "snapshot".
 // The folder also has objects under an id that is none of their partitions, as if a third cluster had written them.
 func TestOnlyTheOwnerDeletes(t *testing.T) {
-	const upgraded = meta.OwnerLevel - 1
+	const upgraded = 5 // the level before folders had owners
 	for _, tc := range []struct {
 		name    string
 		level   uint32
@@ -127,11 +127,11 @@ func TestOnlyTheOwnerDeletes(t *testing.T) {
 		{"a claim waits a day", 0, "copy b.start b.stop a.drop 72h a.claim 22h", false, "a"},
 		{"a claim beside the running original", 0, "copy b.start b.drop 72h b.claim 72h", false, ""},
 		{"a move", 0, "a.stop copy b.start b.drop b.claim 25h a.start", true, ""},
-		{"an upgrade proves nothing", upgraded, "a.drop 72h a.upgrade 72h", false, ""},
-		{"an erasure during the upgrade", upgraded, "a.drop a.upgrade a.claim 25h", true, "a"},
+		{"an upgrade proves nothing", upgraded, "a.drop 72h", false, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorldAt(t, tc.level, meta.StoragePolicy{})
+			w.Do(&meta.RaiseToFloor{Level: meta.MinLevel})
 			own, stray := w.table.Partitions[0].ID, w.table.ID
 			d := &drill{bucket: &bucket{tokens: map[string]bool{}, partitions: map[int64]bool{own: true, stray: true}}, stray: stray}
 			d.sites = map[string]*site{"a": newSite(w, d.bucket, "snapshot")}
@@ -167,7 +167,7 @@ func (b besideSilent) UseResource(ctx context.Context, be *meta.Backend, q *bepb
 func TestASilentResourceHoldsUpNoOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &bucket{tokens: map[string]bool{}}
-		s := newSite(newWorldAt(t, 0, meta.StoragePolicy{}), b, "original")
+		s := newSite(newWorld(t, meta.StoragePolicy{}), b, "original")
 		s.cooler.Backends, s.cooler.Every = besideSilent{b}, 5*time.Second
 		s.Do(&meta.PutResource{Resource: meta.Resource{Name: "silent", Location: "s3://silent"}})
 		s.start()
@@ -208,8 +208,6 @@ func (d *drill) take(step string) {
 		s.stop()
 	case "drop":
 		s.Do(&meta.DropTable{DB: "d", Name: "t", Force: true})
-	case "upgrade":
-		s.Do(&meta.RaiseFeatureLevel{Level: meta.OwnerLevel})
 	case "claim":
 		if strays, err := s.cooler.Claim(s.T.Context(), s.resource()); !slices.Equal(strays, []int64{d.stray}) {
 			s.T.Errorf("the claim leaves %v: %v", strays, err)

@@ -65,7 +65,6 @@ func TestWhenColdFilesAreCompacted(t *testing.T) {
 	const rounds = 10 * 24 * 12
 	for _, tc := range []struct {
 		name        string
-		level       uint32
 		w           *indebted
 		least, most int64
 		collects    bool
@@ -79,11 +78,10 @@ func TestWhenColdFilesAreCompacted(t *testing.T) {
 		{name: "nothing stalls without unused objects", w: &indebted{silent: "be1", tidy: true}},
 		{name: "not for a replica that cannot adopt", w: &indebted{debt: tablet.UrgentDebt, stuck: true}, collects: true, stalls: []Work{compacting}},
 		{name: "not in a shared folder", w: &indebted{debt: tablet.SomeDebt, others: []string{"copy"}}},
-		{name: "not during an upgrade", level: meta.OwnerLevel - 1, w: &indebted{debt: tablet.UrgentDebt}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w := tc.w
-			w.world = newWorldAt(t, tc.level, meta.StoragePolicy{AfterS: 1})
+			w.world = newWorld(t, meta.StoragePolicy{AfterS: 1})
 			w.write()
 			c := &Cooler{
 				Node: w, Backends: w, Checker: w, Past: w.past, Self: meta.SetDirectory{Frontend: "f"}, Logger: slog.New(slog.DiscardHandler), Every: 5 * time.Minute,

@@ -71,10 +71,6 @@ func (u *unseen) late(limit time.Duration) error {
 
 // flushGroups has the origins of the open groups among txns commit those with loads, and returns the labels of the others.
 func (d *Dispatcher) flushGroups(ctx context.Context, txns []*txn.Txn) (empty []string) {
-	if d.Catalog.FeatureLevel() < meta.ReadAllLevel {
-		d.sealGroups(ctx, txns) // an older backend cannot name its empty groups, but it can end them
-		return nil
-	}
 	type source struct{ table, origin int64 }
 	through := map[source]int64{}
 	for _, t := range txns {

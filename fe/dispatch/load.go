@@ -75,8 +75,8 @@ func (d *Dispatcher) offer(ctx context.Context, t *meta.Table, item *bepb.LoadIt
 	if alone && item.BeginBy == 0 {
 		d.Catalog.View(func(st *meta.State) {
 			item.BeginBy = st.Clock() + txn.TokenDelayMs // or it could begin after the record of its abandonment is forgotten
-			item.Shares = st.FeatureLevel() >= meta.DraftLevel && traitsOf(item, st.FeatureLevel()).MayShare(item.Label, [16]byte(item.RequestId), txn.InsertStreaming)
 		})
+		item.Shares = traitsOf(item).MayShare(item.Label, [16]byte(item.RequestId), txn.InsertStreaming)
 	}
 	backoff := retry.Backoff{Min: 10 * time.Millisecond, Max: time.Second}
 	var refused error
@@ -101,9 +101,9 @@ func (d *Dispatcher) offer(ctx context.Context, t *meta.Table, item *bepb.LoadIt
 	return nil, nil, refused
 }
 
-func traitsOf(item *bepb.LoadItem, level uint32) txn.Traits {
+func traitsOf(item *bepb.LoadItem) txn.Traits {
 	return txn.Traits{
 		Large: item.Bytes > txn.MaxMemberBytes, Temporary: item.Temporary, Token: len(item.Token) > 0, OwnCommit: item.Turn != nil,
-		ChangesRows: item.Overwrite != nil || item.Delete != nil || item.Partial != nil && level < meta.PartialLevel,
+		ChangesRows: item.Overwrite != nil || item.Delete != nil,
 	}
 }

@@ -14,14 +14,6 @@ import (
 	"dorisgo/meta"
 )
 
-func raiseLevel(t *testing.T, w *world) {
-	t.Helper()
-	for _, name := range []string{"1", "2"} {
-		w.do(t, &meta.RegisterBackend{UUID: "b" + name, Host: "be" + name, HTTPPort: 1, RPCPort: 2, HeartbeatPort: 3, FeatureLevel: meta.FeatureLevel})
-	}
-	w.do(t, &meta.RaiseFeatureLevel{Level: meta.FeatureLevel})
-}
-
 func cellsOf(r *client.Result) string {
 	rows := make([][]string, len(r.Rows))
 	for i, row := range r.Rows {
@@ -38,13 +30,8 @@ type onlyOK struct{ result.Writer }
 func (onlyOK) OK(result.OK) error { return nil }
 
 func TestAccountStatements(t *testing.T) {
-	w, session := start(t)
+	_, session := start(t)
 	root := session("root")
-	must(t, root, "CREATE USER early COMMENT 'c'")
-	if r := must(t, root, "SHOW WARNINGS"); !strings.Contains(cellsOf(r), "the comment is not stored") {
-		t.Errorf("warnings before feature level 5: %v", cellsOf(r))
-	}
-	raiseLevel(t, w)
 	must(t, root, "CREATE USER u COMMENT 'team billing'", "CREATE USER keeper", "GRANT GRANT_PRIV ON *.* TO keeper")
 	as := map[string]runner{"root": root, "u": session("u"), "keeper": session("keeper")}
 	for line := range strings.Lines(accountScript) {
@@ -118,7 +105,6 @@ root | CREATE USER weak | ok`
 
 func TestAnExpiredPasswordCanOnlyBeReplaced(t *testing.T) {
 	w, _ := start(t)
-	raiseLevel(t, w)
 	w.do(t, &meta.AlterUser{WallMs: 1, Name: "loader", Options: []meta.UserOption{{Kind: meta.SetLifetime, Value: 1}}})
 	c, _, err := w.server.Credential(t.Context(), "loader", nil)
 	if err != nil {
@@ -158,7 +144,6 @@ func TestAnExpiredPasswordCanOnlyBeReplaced(t *testing.T) {
 
 func TestRootHasAWayBack(t *testing.T) {
 	w, _ := start(t)
-	raiseLevel(t, w)
 	for _, user := range []string{"root", "admin"} {
 		w.do(t, &meta.AlterUser{Name: user, Options: []meta.UserOption{{Kind: meta.SetLocked, Value: 1}}})
 		c, _, _ := w.server.Credential(t.Context(), user, nil)

@@ -60,7 +60,7 @@ func TestDecommissionNeedsAnotherBackend(t *testing.T) {
 			t.Fatalf("got %v", err)
 		}
 	}
-	w.do(t, &meta.RegisterBackend{UUID: "b4", Host: "be4", HTTPPort: 1, RPCPort: 2, HeartbeatPort: 3})
+	w.do(t, &meta.RegisterBackend{UUID: "b4", Host: "be4", HTTPPort: 1, RPCPort: 2, HeartbeatPort: 3, FeatureLevel: meta.FeatureLevel})
 	must(t, run, stmt, stmt)
 	r := must(t, run, "SHOW BACKENDS")
 	for i, c := range r.Columns {

@@ -201,9 +201,10 @@ func start(t *testing.T) (*world, func(user string) func(stmt string) (*client.R
 	w := &world{state: meta.New()}
 	native, sha2 := priv.Hashes("")
 	for _, c := range []meta.Command{
+		&meta.RaiseFeatureLevel{Level: meta.FeatureLevel},
 		&meta.InitCluster{ClusterID: "c", MetaEpoch: 1},
-		&meta.RegisterBackend{UUID: "b1", Host: "be1", HTTPPort: 1, RPCPort: 2, HeartbeatPort: 3},
-		&meta.RegisterBackend{UUID: "b2", Host: "be2", HTTPPort: 1, RPCPort: 2, HeartbeatPort: 3},
+		&meta.RegisterBackend{UUID: "b1", Host: "be1", HTTPPort: 1, RPCPort: 2, HeartbeatPort: 3, FeatureLevel: meta.FeatureLevel},
+		&meta.RegisterBackend{UUID: "b2", Host: "be2", HTTPPort: 1, RPCPort: 2, HeartbeatPort: 3, FeatureLevel: meta.FeatureLevel},
 		&meta.CreateUser{User: meta.User{Name: "loader", NativeHash: native, SHA2Hash: sha2, Grants: []meta.Grant{{Privileges: []string{string(priv.Load)}}}}},
 		&meta.CreateUser{User: meta.User{Name: "nobody"}},
 	} {

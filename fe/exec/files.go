@@ -121,15 +121,12 @@ func (tl *translator) bindFiles(ctx context.Context, call *logical.FileCall) err
 		return err
 	}
 	call.Backend = source.Backend
-	zone := tl.vars.Location().String()
-	if tl.env().FeatureLevel() >= meta.InstantLevel { // see bepb.FileScan.TimeZone
-		call.TimeZone = zone
-	}
+	call.TimeZone = tl.vars.Location().String()
 	cols, err := tl.srv.Dispatch.FileColumns(ctx, queryID(tl.newID()), call)
 	if err != nil {
 		return err
 	}
-	call.Table, call.TimeZone = &meta.Table{Name: call.Function}, zone
+	call.Table = &meta.Table{Name: call.Function}
 	for i, c := range schema.FromPB(cols) {
 		call.Table.Columns = append(call.Table.Columns, meta.Column{UniqueID: int32(i), Name: c.Name, Type: c.Type, Nullable: true})
 	}

@@ -22,7 +22,6 @@ func TestWhoMayUseFiles(t *testing.T) {
 	const local = `SELECT * FROM local("file_path" = "f", "format" = "csv", "shared_storage" = "true")`
 	const provider = `"s3.credentials_provider_type" = "web_identity", "s3.endpoint" = "minio:9000")`
 	const readAsPod, writeAsPod = `SELECT * FROM s3("uri" = "s3://lake/f", "format" = "csv", ` + provider, `SELECT 1 INTO OUTFILE "s3://lake/f" PROPERTIES (` + provider
-	const upgrading = "needs feature level 5"
 	listed := admin.Limits{S3Endpoints: "minio:9000"}
 	for _, tt := range []struct {
 		limits              admin.Limits
@@ -43,15 +42,11 @@ func TestWhoMayUseFiles(t *testing.T) {
 		{listed, "loader", readAsPod, "(ADMIN)"},
 		{listed, "loader", writeAsPod, "(ADMIN)"},
 		{admin.Limits{S3Endpoints: "other"}, "root", readAsPod, "not in s3_load_endpoint_white_list"},
-		{listed, "root", `CREATE REPOSITORY r WITH S3 ON LOCATION "s3://lake" PROPERTIES (` + provider, upgrading},
 		{admin.Limits{}, "root", "CREATE VIEW db.v AS SELECT * FROM " + fromLake, "not supported"},
 	} {
 		w, session := start(t)
 		var asked atomic.Bool
 		w.limits = tt.limits
-		if tt.refusal != upgrading {
-			raiseLevel(t, w)
-		}
 		w.answer = func(*meta.Backend, *bepb.QueryRequest) (bepb.Backend_QueryClient, error) {
 			asked.Store(true)
 			return one(2, io.EOF), nil

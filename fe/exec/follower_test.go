@@ -35,6 +35,7 @@ func (away) Kill(context.Context, *meta.Frontend, *fepb.KillRequest) (bool, erro
 func TestWithoutTheOthers(t *testing.T) {
 	w, session := start(t)
 	for _, f := range []meta.Frontend{{ID: w.server.Cluster.ID, BootEpoch: 1}, {ID: "other", Host: "fe2", MySQL: 9030, BootEpoch: 1}} {
+		f.FeatureLevel = meta.FeatureLevel
 		w.do(t, &meta.RegisterFrontend{Frontend: f})
 	}
 	w.follows, w.server.Cluster.Frontends = true, away{}

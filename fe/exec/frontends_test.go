@@ -40,7 +40,7 @@ func TestFrontends(t *testing.T) {
 	started := time.UnixMilli(5000).Format(time.DateTime)
 	w, _, run := replicated(t)
 	for _, id := range []string{"a", "gone", "needed"} {
-		w.do(t, &meta.RegisterFrontend{Frontend: meta.Frontend{ID: id, Host: id, RaftAddr: id + ":9010"}})
+		w.do(t, &meta.RegisterFrontend{Frontend: meta.Frontend{ID: id, Host: id, RaftAddr: id + ":9010", FeatureLevel: meta.FeatureLevel}})
 	}
 	list := func() string {
 		r := must(t, run, "SHOW FRONTENDS")

@@ -144,9 +144,6 @@ func (in *inserter) prepareAlone(p *insertPlan, st *statement) error {
 	case h.Overwrite && len(p.target.Kept()) > 0:
 		return doriserr.New(doriserr.Unsupported, "%s cannot be a partial update: turn enable_unique_key_partial_update off", what)
 	}
-	if err := in.srv.Admin.CheckReplacing(); err != nil {
-		return err
-	}
 	return in.txns.leave(what)
 }
 

@@ -100,7 +100,7 @@ func (in *inserter) storeOnBackend(ctx context.Context, p *insertPlan, st *state
 	b := newBackendInsert(in.caller, p.db, p.table, p.header.Columns, now)
 	b.job.Strict, b.job.NumbersZero = p.target.Strict(), in.numbersZero(p.table)
 	in.describeLoad(b.job.Load, p, st)
-	leased := p.header.Overwrite && p.table.KeepsLabels(in.srv.Catalog.FeatureLevel())
+	leased := p.header.Overwrite && p.table.KeepsLabels()
 	reads := p.header.Overwrite && !leased && readsTarget(p, tr)
 	err := in.reader.withQueryForWrite(ctx, st.id, tr, func(r *dispatch.Query) error {
 		if leased {
@@ -118,7 +118,7 @@ func (in *inserter) storeOnBackend(ctx context.Context, p *insertPlan, st *state
 	}
 	err = in.checkFiltered(&b.result)
 	if err == nil && (leased || reads) { // the query has waited for the earlier groups, and the later ones keep their rows
-		err = dispatch.NotStored(in.srv.Admin.PrepareRefill(ctx, in.user, p.table))
+		err = dispatch.NotStored(in.srv.Admin.PrepareRefill(ctx, p.table))
 	} else if err == nil {
 		err = in.endGroups(ctx, p)
 	}

@@ -64,7 +64,7 @@ func (in *inserter) endGroups(ctx context.Context, p *insertPlan) error {
 	if !p.header.Overwrite {
 		return nil
 	}
-	if err := in.srv.Admin.PrepareRefill(ctx, in.user, p.table); err != nil {
+	if err := in.srv.Admin.PrepareRefill(ctx, p.table); err != nil {
 		return dispatch.NotStored(err)
 	}
 	return dispatch.NotStored(in.srv.Admin.EndGroups(ctx, p.table))
@@ -85,10 +85,6 @@ func insertError(err error, p *insertPlan, st *statement) error {
 
 // answer ends an INSERT whose load a backend has accepted.
 func (in *inserter) answer(p *insertPlan, st *statement, res *insert.Result, reply *bepb.LoadReply, w *output) error {
-	if p.header.Overwrite && p.table.HoldsSeries() && in.srv.Catalog.FeatureLevel() < meta.SeriesEpochLevel {
-		in.user.Warn("if Prometheus sent samples while this statement ran, their labels were replaced too, and PromQL finds them only if their series " +
-			"get another sample of the same day: to erase series while senders write, use DELETE")
-	}
 	in.loader.warnOfReloadedHistory(p.header, p.table)
 	in.warnOfNoGroup(st.noGroup)
 	r := receipt{id: st.id, db: p.db, table: p.table.Name, rows: *res, prepared: st.prepared != nil, reused: st.reused, hasToken: st.token.Key != 0, computed: st.computed}

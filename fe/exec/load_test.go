@@ -39,7 +39,7 @@ func TestAWaitForTheDefaultIntervalIsExplainedOnce(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			ld := &loader{caller: w.server.newCaller("root", "")}
 			for range 2 {
-				if _, err := ld.send(t.Context(), table, &bepb.LoadItem{Mode: int32(tc.mode)}); err != nil {
+				if _, err := ld.send(t.Context(), table, &bepb.LoadItem{Mode: int32(tc.mode), RequestId: make([]byte, 16)}); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -90,13 +90,6 @@ func (s *Session) setGlobal(ctx context.Context, name string, val session.Value)
 	if err := s.user.Check("SET GLOBAL", meta.Scope{}); err != nil {
 		return err
 	}
-	if session.ReadsAll(name, stored) {
-		_ = s.user.TryCatchUp(ctx) // the level may just have risen
-		// An older frontend would ignore the value, and its reads would wait for nothing.
-		if level := s.srv.Catalog.FeatureLevel(); level < meta.ReadAllLevel {
-			return doriserr.New(doriserr.Unsupported, "SET GLOBAL read_own_writes = all needs feature level %d, and this cluster is at %d: finish its upgrade", meta.ReadAllLevel, level)
-		}
-	}
 	if _, err := s.srv.Admin.Change(ctx, &meta.SetGlobalVar{Name: name, Value: stored}); err != nil {
 		return err
 	}

@@ -27,7 +27,7 @@ func replicated(t *testing.T) (*world, *meta.Table, func(string) (*client.Result
 func replicatedThrough(t *testing.T, holders int) (*world, *meta.Table, func(string) (*client.Result, error)) {
 	t.Helper()
 	w, run := startAsRoot(t)
-	w.do(t, &meta.RegisterBackend{UUID: "b3", Host: "be3", HTTPPort: 1, RPCPort: 2, HeartbeatPort: 3})
+	w.do(t, &meta.RegisterBackend{UUID: "b3", Host: "be3", HTTPPort: 1, RPCPort: 2, HeartbeatPort: 3, FeatureLevel: meta.FeatureLevel})
 	must(t, run, "CREATE DATABASE db", "USE db", `CREATE TABLE t (id INT) DUPLICATE KEY(id) DISTRIBUTED BY HASH(id) BUCKETS 2 PROPERTIES("replication_num"="3")`)
 	var tb *meta.Table
 	w.View(func(st *meta.State) { tb = st.Tables(0)[0] })
@@ -141,7 +141,7 @@ tablet1|replica1.2|be0|-1|3|3|-1|NULL|1000|0|11|NORMAL|NULL|-1|1|1|0|-1||||-1|
 // reported is not made up.
 func TestShowMissingReplicas(t *testing.T) {
 	w, tb, run := replicated(t)
-	w.do(t, &meta.RegisterBackend{UUID: "b4", Host: "be4", RPCPort: 2})
+	w.do(t, &meta.RegisterBackend{UUID: "b4", Host: "be4", RPCPort: 2, FeatureLevel: meta.FeatureLevel})
 	w.server.Cluster.Reports = reports.New(w)
 	must(t, run, `ALTER TABLE t SET ("replication_num" = "4")`)
 	r := must(t, run, `SHOW REPLICA STATUS FROM t WHERE status = 'MISSING'`)

@@ -114,7 +114,7 @@ func TestShowLost(t *testing.T) {
 			DBID: table.DBID, TableID: table.ID, TableEpoch: table.Epoch, SchemaVersion: table.SchemaVersion, Label: "group_commit_1",
 			Owner: txn.Owner{BackendID: be.ID, BootEpoch: 1, OwnerEpoch: 1}, Group: &txn.GroupRecord{Async: true}, WallMs: 1000,
 		},
-		&meta.RegisterBackend{UUID: be.UUID, Host: be.Host, HeartbeatPort: be.HeartbeatPort, LastBootEpoch: 1, WALsReported: true, WALFirst: true, WallMs: 2000},
+		&meta.RegisterBackend{UUID: be.UUID, Host: be.Host, HeartbeatPort: be.HeartbeatPort, LastBootEpoch: 1, WALsReported: true, WALFirst: true, WallMs: 2000, FeatureLevel: meta.FeatureLevel},
 	} {
 		w.do(t, c)
 	}
@@ -192,7 +192,6 @@ func TestCancelLoad(t *testing.T) {
 func TestShowTransactionKeepsTheNewest(t *testing.T) {
 	effort.Needs(t, effort.Broad)
 	w, run := startAsRoot(t)
-	raiseLevel(t, w)
 	must(t, run, "CREATE DATABASE db", "USE db", `CREATE TABLE t (id INT) PROPERTIES ("replication_num" = "1")`)
 	var table *meta.Table
 	var be *meta.Backend

@@ -238,7 +238,7 @@ func (t *Table) release(requests ...*request) {
 func (t *Table) current(ctx context.Context) (locks meta.NamedLocks, err error) {
 	err = t.cfg.CatchUp(ctx)
 	if err == nil {
-		t.cfg.View(func(st *meta.State) { locks, err = st.NamedLocks(), st.CheckNamedLocks() })
+		t.cfg.View(func(st *meta.State) { locks = st.NamedLocks() })
 	}
 	return locks, err
 }

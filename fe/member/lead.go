@@ -52,7 +52,7 @@ func (m *Members) newSite(members []raftfsm.Member) *change {
 		site, due := meta.Site{Zone: seen.Site.GetZone(), Machine: seen.Site.GetMachine()}, false
 		m.cfg.Node.View(func(st *meta.State) {
 			f := st.Frontend(r.ID)
-			due = alive && f != nil && f.Site != site && st.FeatureLevel() >= meta.SiteLevel
+			due = alive && f != nil && f.Site != site
 		})
 		if due {
 			return &change{"records the zone and machine of a frontend", r.ID, func(ctx context.Context, id string) error {

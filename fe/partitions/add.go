@@ -58,7 +58,7 @@ func (m *Maker) AddDue(ctx context.Context, table int64, now time.Time) error {
 	}
 	err = m.addMissing(ctx, t, now)
 	refused := doriserr.Is(err, doriserr.OverQuota)
-	if refused == t.HeldBack || err != nil && !refused || t.Partitioning.Auto || m.FeatureLevel() < meta.HeldBackLevel {
+	if refused == t.HeldBack || err != nil && !refused || t.Partitioning.Auto {
 		return err
 	}
 	return errors.Join(err, m.Change(ctx, &meta.MarkHeldBack{TableID: t.ID, HeldBack: refused}))

@@ -38,11 +38,6 @@ func (js *Jobs) Define(ctx context.Context, job *meta.RoutineLoad, st *ddl.PutRo
 	if _, err := routine.ParseSettings(job.Properties); err != nil {
 		return err
 	}
-	var level uint32
-	js.Node.View(func(state *meta.State) { level = state.FeatureLevel() })
-	if setting := routine.SinceLevel4(job.Properties, st.Source); setting != "" && level < 4 {
-		return doriserr.New(doriserr.Unsupported, "%s needs feature level 4, and this cluster is at %d: finish its upgrade", setting, level)
-	}
 	if st.Source == nil {
 		_, err := js.check(ctx, job, &bepb.CheckJobRequest{Mapping: true})
 		return err

@@ -252,13 +252,13 @@ func (s *Server) Register(ctx context.Context, r *fepb.RegisterRequest) (*fepb.R
 	return reply, nil
 }
 
-// recordSite brings a backend's site up to date, once the feature level allows. After a failure the next heartbeat tries again.
+// recordSite brings a backend's site up to date. After a failure the next heartbeat tries again.
 func (s *Server) recordSite(ctx context.Context, id int64, bootEpoch uint64, told *fepb.Site) {
 	c := &meta.SetSite{BackendID: id, BootEpoch: bootEpoch, Site: meta.Site{Zone: told.GetZone(), Machine: told.GetMachine()}}
 	due := false
 	s.node.View(func(st *meta.State) {
 		be := st.Backend(id)
-		due = told != nil && be != nil && be.Site != c.Site && st.FeatureLevel() >= meta.SiteLevel
+		due = told != nil && be != nil && be.Site != c.Site
 	})
 	if !due {
 		return

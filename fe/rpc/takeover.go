@@ -134,15 +134,6 @@ func (s *Server) noteTakeOver(before, t *txn.Txn, backendID int64) {
 	}
 }
 
-// checkWitnessLevel keeps what older builds cannot read out of the log.
-func (s *Server) checkWitnessLevel(ctx context.Context) (err error) {
-	s.node.View(func(st *meta.State) { err = st.CheckWitnessLevel() })
-	if err != nil {
-		return s.refuse(ctx, err)
-	}
-	return nil
-}
-
 // group is the transaction of a group whose WAL a backend has, nil if there is none. An unknown
 // one is buried if the backend has an empty copy. One
 // that began after the moment to which the metadata went back begins again under its label,
@@ -152,9 +143,8 @@ func (s *Server) group(ctx context.Context, r *fepb.TakeOverRequest) (t *txn.Txn
 	id, isGroup := txn.GroupID(r.Label)
 	var table *meta.Table
 	var unreconciled, found, sure bool
-	var tooEarly error
 	s.node.View(func(st *meta.State) {
-		t, tooEarly = st.TxnByLabel(r.DbId, r.Label), st.CheckWitnessLevel()
+		t = st.TxnByLabel(r.DbId, r.Label)
 		if t != nil {
 			unreconciled = t.State.Undecided() && st.Unreconciled(t.ID)
 			return
@@ -168,15 +158,13 @@ func (s *Server) group(ctx context.Context, r *fepb.TakeOverRequest) (t *txn.Txn
 	case unreconciled:
 		// Its rows may be committed, and what is written now would replace them.
 		return nil, doriserr.New(doriserr.NotAdmitted, "the metadata went back to an earlier state: group %s can be replayed once its table's partitions are reconciled", r.Label)
-	case t == nil && r.Copy == fepb.WalCopy_WAL_EMPTY && tooEarly == nil:
+	case t == nil && r.Copy == fepb.WalCopy_WAL_EMPTY:
 		res, err := s.node.Propose(ctx, &meta.BuryGroup{DBID: r.DbId, TableID: r.TableId, Label: r.Label, BackendID: r.BackendId, BootEpoch: r.BootEpoch})
 		return res.Txn, err
 	case t != nil, table == nil, !sure, r.TableEpoch < table.Epoch:
 		return t, nil
 	case found:
 		return &txn.Txn{Label: r.Label, State: txn.Visible}, nil
-	case r.Copy != fepb.WalCopy_WAL_SINGLE && tooEarly != nil:
-		return nil, doriserr.New(doriserr.NotAdmitted, "the metadata went back to an earlier state: group %s cannot be replayed yet: %s", r.Label, tooEarly)
 	case r.Copy == fepb.WalCopy_WAL_SPOILED && r.WaitedMs < meta.HolderPatience.Milliseconds():
 		return nil, doriserr.New(doriserr.Blocked, "group %s is left to its other holder, whose copy of the WAL may be sound", r.Label)
 	}

@@ -23,9 +23,6 @@ func (s *Server) Begin(ctx context.Context, r *fepb.BeginRequest) (*fepb.BeginRe
 		c.Group = &txn.GroupRecord{Async: r.Async, LifeMs: r.LifeMs}
 	}
 	if r.Group && r.WitnessId != 0 {
-		if err := s.checkWitnessLevel(ctx); err != nil {
-			return nil, err
-		}
 		c.Group.Copies, c.WitnessBootEpoch = []txn.Copy{{BackendID: c.Owner.BackendID}, {BackendID: r.WitnessId}}, r.WitnessBootEpoch
 	}
 	for _, u := range r.Uses {
@@ -96,23 +93,18 @@ func (s *Server) Commit(ctx context.Context, r *fepb.CommitRequest) (*fepb.Commi
 	if c.Draft != nil {
 		reply.TxnId = out.Txn.ID
 	}
-	if out.Next != nil && out.Next.State == txn.Prepare {
-		reply.Next = s.begun(out.Next)
-	}
 	return reply, nil
 }
 
 func (s *Server) commitCommand(r *fepb.CommitRequest) *meta.CommitTxn {
 	c := &meta.CommitTxn{
 		TxnID: r.TxnId, Owner: owner(r.Owner), Partitions: partitions(r.Partitions), LoadedRows: r.LoadedRows, FilteredRows: r.FilteredRows,
+		Small: small(r), Partial: r.Partial,
 		TwoPhase: r.TwoPhase, Lost: r.Lost, Claim: txn.Claim{Tokens: r.Tokens, Derived: r.Derived, Repeats: r.Repeats, Holders: r.Holders, Stamp: r.RemovalStamp},
 		Copied: meta.Copied{ShadowID: r.Copied.GetShadowId(), TabletID: r.Copied.GetTabletId(), More: r.Copied.GetMore()},
 	}
 	for _, b := range r.Bases {
 		c.Bases = append(c.Bases, txn.Base{PartitionID: b.PartitionId, Version: b.Version})
-	}
-	if n := r.Name; n != nil {
-		c.Name = &txn.Naming{RequestID: requestID(n.RequestId), Label: n.Label, TimeoutMs: n.TimeoutMs}
 	}
 	if d := r.Draft; d != nil {
 		c.Draft = &txn.Draft{
@@ -124,10 +116,6 @@ func (s *Server) commitCommand(r *fepb.CommitRequest) *meta.CommitTxn {
 		if c.Draft != nil && st.FeatureLevel() >= meta.FenceLevel {
 			c.Draft.FirstAutoID = r.Draft.FirstAutoId
 		}
-		if st.SmallCommits() {
-			c.Small, c.Next = small(r), requestID(r.Next)
-		}
-		c.Partial = r.Partial && st.FeatureLevel() >= meta.PartialLevel
 		if st.FeatureLevel() >= meta.RetryLevel {
 			c.Deletions = deletions(r.Deletions)
 		}

@@ -20,10 +20,10 @@ type pair struct {
 	id              [16]byte
 }
 
-func newPair(t *testing.T, level uint32) *pair {
+func newPair(t *testing.T) *pair {
 	p := &pair{T: t, n: newNodeIn(t, 1), id: [16]byte{1, 15: 1}}
 	p.s = newServer(p.n)
-	p.n.do(&meta.RaiseFeatureLevel{Level: level})
+	p.n.do(&meta.RaiseFeatureLevel{Level: meta.MinLevel})
 	p.origin = p.n.do(&meta.RegisterBackend{UUID: "a", Host: "a", FeatureLevel: meta.FeatureLevel}).ID
 	p.witness = p.n.do(&meta.RegisterBackend{UUID: "w", Host: "w", FeatureLevel: meta.FeatureLevel}).ID
 	p.n.do(&meta.CreateDatabase{Name: "d"})
@@ -83,7 +83,7 @@ func (p *pair) goBack() {
 const single, sound, empty, spoiled = fepb.WalCopy_WAL_SINGLE, fepb.WalCopy_WAL_SOUND, fepb.WalCopy_WAL_EMPTY, fepb.WalCopy_WAL_SPOILED
 
 func TestAWitnessTakesOver(t *testing.T) {
-	p := newPair(t, meta.WitnessLevel)
+	p := newPair(t)
 	p.begin("ok")
 	index := p.n.AppliedIndex()
 	p.ask(p.witness, sound, 29_999, "blocked")
@@ -105,7 +105,7 @@ func TestAWitnessTakesOver(t *testing.T) {
 
 func TestASpoiledCopyIsReported(t *testing.T) {
 	for _, has := range []fepb.WalCopy{spoiled, single} {
-		p := newPair(t, meta.WitnessLevel)
+		p := newPair(t)
 		p.begin("ok")
 		p.ask(p.origin, has, 0, "blocked")
 		p.ask(p.origin, sound, 60_000, "blocked")
@@ -116,7 +116,7 @@ func TestASpoiledCopyIsReported(t *testing.T) {
 }
 
 func TestAnEmptyCopyBuriesItsLabel(t *testing.T) {
-	p := newPair(t, meta.WitnessLevel)
+	p := newPair(t)
 	p.ask(p.witness, sound, 0, "txn_not_found")
 	p.ask(p.witness, spoiled, 0, "txn_not_found")
 	p.ask(p.witness, empty, 0, "ABORTED 1")
@@ -124,22 +124,8 @@ func TestAnEmptyCopyBuriesItsLabel(t *testing.T) {
 	p.ask(p.origin, empty, 0, "ABORTED 1")
 }
 
-// Frontends of older builds would stop at what they cannot read.
-func TestNoWitnessIsLoggedBeforeItsLevel(t *testing.T) {
-	p := newPair(t, 1)
-	p.goBack()
-	index := p.n.AppliedIndex()
-	p.begin("conflict")
-	p.ask(p.witness, sound, 0, "not_admitted")
-	p.table = &meta.Table{ID: 1}
-	p.ask(p.witness, empty, 0, "txn_not_found")
-	if p.n.AppliedIndex() != index {
-		t.Error("something was proposed")
-	}
-}
-
 func TestAForgottenGroupIsStoredOnce(t *testing.T) {
-	p := newPair(t, meta.WitnessLevel)
+	p := newPair(t)
 	p.goBack()
 	p.ask(p.origin, spoiled, 0, "blocked")
 	p.ask(p.origin, spoiled, 30_000, "PREPARE 2 lost")

@@ -40,11 +40,6 @@ func (s *Session) setReadOwnWrites(v Value) {
 	s.reads.All = v.Str == readAll
 }
 
-// ReadsAll reports whether a variable's stored value is read_own_writes = all, which 0.7.0 does not know.
-func ReadsAll(name, stored string) bool {
-	return strings.EqualFold(name, readOwnWrites) && stored == readAll
-}
-
 // checkReadOwnWrites takes all, strict (which means on), and whatever a boolean variable takes.
 func checkReadOwnWrites(name, text string) (string, error) {
 	if word := strings.ToLower(text); word == "strict" || word == readAll {

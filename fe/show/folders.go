@@ -34,9 +34,6 @@ func (s *Server) doubtedFolders() (problems, notices []Problem) {
 					r.Location, st.ClusterID(), r.Name, folderDoubts[r.Ownership], len(r.ErasedAt)),
 				Cure: "in a copy that is only a trial, do nothing. In the one cluster that is to keep the rows, once all others have stopped for good, run ADMIN CLAIM RESOURCE " + name,
 			}
-			if st.FeatureLevel() < meta.OwnerLevel {
-				p.Cure = fmt.Sprintf("finish the upgrade to feature level %d. Then, %s", meta.OwnerLevel, p.Cure)
-			}
 			if r.Ownership == meta.FolderUnproven {
 				notices = append(notices, p)
 			} else {

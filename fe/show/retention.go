@@ -148,7 +148,7 @@ func (r *retentionReport) checkBin(t, dated *meta.Table) {
 	early := map[int64]bool{}
 	for _, d := range t.Dropped {
 		early[d.ID] = d.DroppedMs > r.now.Add(time.Minute).UnixMilli()
-		// Before feature level 5, nothing marks the drops of retention.
+		// The oldest entries of the bin do not say whether retention dropped them.
 		byRule := d.Expired || early[d.ID] && dated.HasRetention()
 		if v, _ := r.st.PartitionVersion(d.ID); byRule && d.InBin() && !d.Erase && v.Committed > txn.FirstVersion {
 			dropped = append(dropped, d.Partition)

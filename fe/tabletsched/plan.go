@@ -197,7 +197,7 @@ func makePlan(s *meta.State, in *Input) *planner {
 			for _, sh := range found.shares {
 				p.count[sh.backend] += weight * int(sh.replicas)
 			}
-			tasks = p.addTasks(tasks, t, found, true)
+			tasks = p.addTasks(tasks, t, found)
 		}
 	}
 	inUse := tasks
@@ -206,7 +206,7 @@ func makePlan(s *meta.State, in *Input) *planner {
 			continue
 		}
 		for _, part := range r.Table.AllPartitions() {
-			tasks = p.addTasks(tasks, r.Table, p.survey(r.Table, part), s.TendsRecycled())
+			tasks = p.addTasks(tasks, r.Table, p.survey(r.Table, part))
 		}
 	}
 	for _, t := range p.order(tasks) {
@@ -216,7 +216,7 @@ func makePlan(s *meta.State, in *Input) *planner {
 	if p.sited && !in.Limits.DisableRepair && !in.Limits.DisableBalance {
 		p.spread(inUse)
 	}
-	if len(p.out.Adds) == 0 && len(p.out.Drops) == 0 && !in.Limits.DisableBalance && s.MovesAwaitLoads() {
+	if len(p.out.Adds) == 0 && len(p.out.Drops) == 0 && !in.Limits.DisableBalance {
 		p.awaitsSizes = !p.balance(tables)
 	}
 	p.empty()
@@ -226,13 +226,13 @@ func makePlan(s *meta.State, in *Input) *planner {
 }
 
 // addTasks adds those tablets of a partition that may need a step.
-func (p *planner) addTasks(tasks []*task, t *meta.Table, found *survey, moves bool) []*task {
+func (p *planner) addTasks(tasks []*task, t *meta.Table, found *survey) []*task {
 	tablets := found.irregular
 	if p.s.HasMissing(found.part.ID) || p.guides[found.part.Tablets[0].ID] != nil {
 		tablets = found.part.Tablets
 	}
 	for _, tablet := range tablets {
-		tasks = append(tasks, p.newTask(t, found.part, tablet, moves))
+		tasks = append(tasks, p.newTask(t, found.part, tablet))
 		for _, r := range tablet.Replicas {
 			if r.Cloning {
 				p.expect(tablet, r.BackendID)
@@ -304,9 +304,6 @@ func (p *planner) tablet(t *task) {
 	}
 	for i := range replicas {
 		p.queueClone(t, &replicas[i])
-	}
-	if !t.moves {
-		return
 	}
 	switch {
 	case stay < want && cloning == 0 && p.add(tablet, replicas):

@@ -13,8 +13,6 @@ type task struct {
 	part     *meta.Partition
 	tablet   *meta.Tablet
 	replicas []replicaView
-	// moves says that it may get other replicas.
-	moves bool
 	// complete counts its complete replicas on live backends, and good those of them that stay.
 	complete, good int
 	urgency
@@ -39,8 +37,8 @@ func (a urgency) compare(b urgency) int {
 		cmp.Compare(a.copies, b.copies), bools(b.hasWriters, a.hasWriters))
 }
 
-func (p *planner) newTask(table *meta.Table, part *meta.Partition, tablet *meta.Tablet, moves bool) *task {
-	t := &task{table: table, part: part, tablet: tablet, replicas: p.view(part, tablet), moves: moves}
+func (p *planner) newTask(table *meta.Table, part *meta.Partition, tablet *meta.Tablet) *task {
+	t := &task{table: table, part: part, tablet: tablet, replicas: p.view(part, tablet)}
 	counting := 0
 	for _, r := range t.replicas {
 		if !r.Cloning {

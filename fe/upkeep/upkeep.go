@@ -25,7 +25,6 @@ type Node interface {
 type Catalog interface {
 	View(f func(*meta.State))
 	TableByID(id int64) (*meta.Table, error)
-	FeatureLevel() uint32
 	Tables(dbID int64) []*meta.Table
 	Past(t *meta.Table, by time.Time) ([]*meta.Partition, error)
 }

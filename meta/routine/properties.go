@@ -117,23 +117,6 @@ func ParseSettings(properties map[string]string) (s Settings, err error) {
 	return s, nil
 }
 
-// SinceLevel4 names a setting that backends of an earlier feature level refuse or ignore. It is empty if there is none.
-func SinceLevel4(properties, source map[string]string) string {
-	all := Merged(properties, source)
-	for _, key := range []string{DeleteOnTombstone, "source_table", CheckTruncation} {
-		if _, given := all[key]; given {
-			return key
-		}
-	}
-	if slices.Contains(formats[2:], strings.ToLower(all["format"])) {
-		return "the format " + all["format"]
-	}
-	if strings.HasPrefix(strings.TrimSpace(all["jsonpaths"]), "$") {
-		return "jsonpaths without brackets"
-	}
-	return ""
-}
-
 // WithDefaults adds the properties that are not given.
 func WithDefaults(properties map[string]string) map[string]string {
 	return Merged(Defaults, properties)

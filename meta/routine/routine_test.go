@@ -111,15 +111,3 @@ func FuzzSource(f *testing.F) {
 		}
 	})
 }
-
-func TestSinceLevel4(t *testing.T) {
-	for setting, isNew := range map[string]bool{
-		"format=json": false, `jsonpaths=["$"]`: false,
-		"format=Canal_JSON": true, "jsonpaths=$.": true, "delete_on_tombstone=false": true, "source_table=a.b": true, "kafka_check_truncation=false": true,
-	} {
-		key, value, _ := strings.Cut(setting, "=")
-		if got := SinceLevel4(map[string]string{key: value}, nil); (got != "") != isNew {
-			t.Errorf("%s: %q", setting, got)
-		}
-	}
-}

@@ -39,7 +39,7 @@ func (m Member) Label() string {
 type Traits struct {
 	// A Large load would hold up the others, and a Temporary one is not for the table's own partitions.
 	Large, Temporary bool
-	// ChangesRows marks a delete, an overwrite or, below meta.PartialLevel, a partial update. As with a Token,
+	// ChangesRows marks a delete or an overwrite. As with a Token,
 	// the time of the load's begin decides what the load reads, replaces or repeats.
 	ChangesRows, Token bool
 	// OwnCommit marks a commit that has two phases, ends a table lease, or records a job's progress.

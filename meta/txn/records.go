@@ -31,15 +31,12 @@ func (a *archive) copySegments() []segment {
 }
 
 // Head is the part of a transaction that can be read without unpacking it.
-type Head struct {
-	DBID, TableID int64
-	Group         bool
-}
+type Head struct{ DBID int64 }
 
 // Where yields the records that clients can see and whose heads are wanted, in id order: see Txn.Loads.
 func (r Records) Where(wanted func(Head) bool) iter.Seq[*Txn] {
 	open := slices.DeleteFunc(slices.Clone(r.open), func(t *Txn) bool {
-		return t.Forgotten || t.Unnamed() || !wanted(Head{t.DBID, t.TableID, t.Group != nil})
+		return t.Forgotten || t.Unnamed() || !wanted(Head{t.DBID})
 	})
 	return inOrder(open, r.segments, wanted)
 }
@@ -76,7 +73,8 @@ func (s *segment) unpackWhere(wanted func(Head) bool) (found []*Txn) {
 	var t Txn
 	for i, slot := range s.slots {
 		p := s.reader(i)
-		if flags := p.head(&t); !s.isRemoved(slot) && wanted(Head{t.DBID, t.TableID, flags&hasGroup != 0}) {
+		p.head(&t)
+		if !s.isRemoved(slot) && wanted(Head{t.DBID}) {
 			found = append(found, s.unpack(i))
 		}
 	}

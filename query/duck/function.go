@@ -1,7 +1,6 @@
 package duck
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"unsafe"
@@ -25,9 +24,6 @@ func registerFunctions(c *conn) error {
 		if err := f.register(c); err != nil {
 			return err
 		}
-	}
-	if err := c.exec(context.Background(), lenientReplace); err != nil {
-		return err
 	}
 	if err := registerDigest(c); err != nil {
 		return err

@@ -28,7 +28,6 @@ void dorisgo_nested_token(void *, void *, void *);
 void dorisgo_number_key(void *, void *, void *);
 void dorisgo_set_call(void *, void *, void *);
 void dorisgo_time_micros(void *, void *, void *);
-void dorisgo_valid_replacement(void *, void *, void *);
 void dorisgo_variant_at(void *, void *, void *);
 void dorisgo_variant_element(void *, void *, void *);
 void dorisgo_variant_key(void *, void *, void *);
@@ -75,7 +74,7 @@ func textFunctions() []function {
 		{"number_key", 1, C.dorisgo_number_key}, {"nested_json", 2, C.dorisgo_nested_json}, {"nested_by_name", 3, C.dorisgo_nested_by_name},
 		{"variant_at", 2, C.dorisgo_variant_at}, {"variant_element", 2, C.dorisgo_variant_element}, {"variant_parse", 1, C.dorisgo_variant_parse},
 		{"variant_text", 1, C.dorisgo_variant_text}, {"variant_key", 1, C.dorisgo_variant_key}, {"variant_of_key", 1, C.dorisgo_variant_of_key},
-		{"valid_replacement", 3, C.dorisgo_valid_replacement}, {"set_call", 4, C.dorisgo_set_call},
+		{"set_call", 4, C.dorisgo_set_call},
 	} {
 		fn := function{
 			name: f.name, call: f.call, result: mapping.CreateLogicalType(mapping.TypeVarchar),

@@ -10,10 +10,6 @@ func TestTextFunctions(t *testing.T) {
 			IS DISTINCT FROM CASE WHEN x % 3 > 0 AND x % 5 > 0 THEN hex(x) END`,
 		`SELECT count(*) FROM range(5000) t(x) WHERE ip_text(ip_hex('10.0.' || x // 256 || '.' || x % 256)) IS DISTINCT FROM '10.0.' || x // 256 || '.' || x % 256`,
 		`SELECT count(*) FROM range(5000) t(x) WHERE ip_text(ip_hex('2001:db8::' || CASE WHEN x % 7 > 0 THEN lower(hex(x)) END)) IS DISTINCT FROM '2001:db8::' || CASE WHEN x % 7 > 0 THEN lower(hex(x)) END`,
-		// As frontends of 0.5.0 write regexp_replace, with the answers of their backends.
-		`SELECT count(*) FROM (VALUES ('/', 'x\.y', 'axbx', 'a/b/'), ('/', 'é\', 'aébé', 'a/b/'), ('[(/]', '\1', 'a/b/', 'a/b/'), ('(/)', '\1\.\2', 'a/b/', 'a/b/'),
-			('(?P<n>/)', '\\2\1', 'a\2/b\2/', 'a\2/b/'), ('(a)\C', '\1', 'ab/', 'ab/'), ('(a)\C', '\2', 'a/b/', 'a/b/'), ('/', NULL, NULL, NULL), (NULL, '\', NULL, NULL)) t(p, r, each, one)
-			WHERE regexp_replace('a/b/', p, r, 'g') IS DISTINCT FROM each OR regexp_replace('a/b/', p, r) IS DISTINCT FROM one`,
 		`SELECT count(*) FROM (VALUES (ip_hex('x')), (ip_hex('fe80::1%eth0')), (ip_hex('')), (ip_text('zz')), (ip_text('00')), (conv('1', 'x', '10')), (conv('1', '1', '10')), (convert_zone('2024-01-01 00:00:00', 'UTC', 'x'))) t(x) WHERE x IS NOT NULL`,
 		`SELECT count(*) FROM (SELECT TIMESTAMP '2024-03-31 00:30:00.25' + to_minutes(x) AS ts FROM range(5000) t(x))
 			WHERE CAST(convert_zone(ts::VARCHAR, '+00:00', 'Europe/Berlin') AS TIMESTAMP) <> ts + to_hours(CASE WHEN ts < TIMESTAMP '2024-03-31 01:00:00' THEN 1 ELSE 2 END)`,

@@ -16,13 +16,7 @@ type Additions map[string]uint32
 // Added has all such additions. In an upgrade any backend may be of the last release, so each one
 // that test/sqltest.TestReleasedBackends finds goes here. A statement that could be answered without it
 // must still be while the level is lower: see translate.Env.FeatureLevel.
-var Added = Additions{
-	"nested_by_name": 3, "floor_time": 4, "dorisgo.bepb.Outfile.time_zone": 4,
-	"array_cum_sum": 4, "histogram_buckets": 4, "window_funnel": 4,
-	"local_time": 4, "instant_of": 4, "instant_near": 4, "floor_instant": 4, "parse_instant": 4,
-	"dorisgo.bepb.Summary.ties": 5, "instant_like": 5, "digest_quantile": 5,
-	"set_call": 6, "bitmap_union": 6, "hll_union": 6, "bitmap_intersect": 6, "group_bitmap_xor": 6, "dorisgo.bepb.QueryTable.unfolded": 6,
-}
+var Added = Additions{}
 
 // Check refuses a request with something that a backend of a cluster at this level may not know.
 // It would fail on an unknown function, and pass over an unknown field in silence.

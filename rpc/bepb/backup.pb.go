@@ -91,11 +91,10 @@ type Manifest struct {
 	Versions  map[int64]int64 `protobuf:"bytes,6,rep,name=versions,proto3" json:"versions,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	Forgotten map[int64]int64 `protobuf:"bytes,7,rep,name=forgotten,proto3" json:"forgotten,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	Tablets   []*SavedTablet  `protobuf:"bytes,8,rep,name=tablets,proto3" json:"tablets,omitempty"`
-	// The jobs of the tables, each an encoded metapb.RoutineLoad. From feature level 3 on.
+	// The jobs of the tables, each an encoded metapb.RoutineLoad.
 	RoutineLoads [][]byte `protobuf:"bytes,9,rep,name=routine_loads,json=routineLoads,proto3" json:"routine_loads,omitempty"`
-	// From feature level 4 on.
-	DatabaseTtl string `protobuf:"bytes,10,opt,name=database_ttl,json=databaseTtl,proto3" json:"database_ttl,omitempty"`
-	// By partition: the wall clock of its last write. From feature level 7 on.
+	DatabaseTtl  string   `protobuf:"bytes,10,opt,name=database_ttl,json=databaseTtl,proto3" json:"database_ttl,omitempty"`
+	// By partition: the wall clock of its last write.
 	WrittenMs     map[int64]int64 `protobuf:"bytes,11,rep,name=written_ms,json=writtenMs,proto3" json:"written_ms,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

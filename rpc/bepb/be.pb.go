@@ -110,11 +110,11 @@ type LoadItem struct {
 	Temporary  bool     `protobuf:"varint,101,opt,name=temporary,proto3" json:"temporary,omitempty"`
 	// Without group commit: the rows replace those of the partitions that are named or get some.
 	Overwrite *Overwrite `protobuf:"bytes,102,opt,name=overwrite,proto3" json:"overwrite,omitempty"`
-	// Without group commit: the load may share its commit with others. From feature level 5 on.
+	// Without group commit: the load may share its commit with others.
 	Shares bool `protobuf:"varint,14,opt,name=shares,proto3" json:"shares,omitempty"`
 	// A backend has decoded the rows of a direct write, counts the load itself, and has other backends to turn to.
 	Forwarded bool `protobuf:"varint,15,opt,name=forwarded,proto3" json:"forwarded,omitempty"`
-	// The group of a sync load is sealed early. From feature level 7 on.
+	// The group of a sync load is sealed early.
 	Urgent bool `protobuf:"varint,16,opt,name=urgent,proto3" json:"urgent,omitempty"`
 	// The requests whose rows make up block, if any has a derived token. From feature level 8 on.
 	Parts []*LoadPart `protobuf:"bytes,17,rep,name=parts,proto3" json:"parts,omitempty"`
@@ -1863,7 +1863,7 @@ type Rowset struct {
 	Data []byte `protobuf:"bytes,6,opt,name=data,proto3" json:"data,omitempty"`
 	// The encoded predicate of a DELETE, which has no rows.
 	Delete []byte `protobuf:"bytes,7,opt,name=delete,proto3" json:"delete,omitempty"`
-	// From feature level 2: if it is not 0, data is the finished Parquet file of rows of this size.
+	// If it is not 0, data is the finished Parquet file of rows of this size.
 	RowBytes      int64 `protobuf:"varint,8,opt,name=row_bytes,json=rowBytes,proto3" json:"row_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4967,7 +4967,7 @@ type QueryTable struct {
 	View  *ViewMatch `protobuf:"bytes,12,opt,name=view,proto3" json:"view,omitempty"`
 	// Rows that fail one of these need not be read either.
 	Patterns []*ColumnPattern `protobuf:"bytes,13,rep,name=patterns,proto3" json:"patterns,omitempty"`
-	// Nor need those that fail one of these. From feature level 5 on.
+	// Nor need those that fail one of these.
 	PathTests []*PathTest `protobuf:"bytes,20,rep,name=path_tests,json=pathTests,proto3" json:"path_tests,omitempty"`
 	// Nor those that fail this. It is set only if the relation has a VARIANT that it does not test.
 	Prefilter *Prefilter `protobuf:"bytes,21,opt,name=prefilter,proto3" json:"prefilter,omitempty"`
@@ -5905,7 +5905,7 @@ func (x *WordCondition) GetSearch() *TextSearch {
 	return nil
 }
 
-// TextSearch is a fulltext.Search. From feature level 5 on, a statement may rely on the scan to leave out all rows that fail it.
+// TextSearch is a fulltext.Search. A statement may rely on the scan to leave out all rows that fail it.
 type TextSearch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Analyzer      string                 `protobuf:"bytes,1,opt,name=analyzer,proto3" json:"analyzer,omitempty"`
@@ -6406,7 +6406,7 @@ type FileScan struct {
 	// names are all columns. If none is wanted, the result is the columns without rows.
 	Names  []string      `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`
 	Wanted []*ColumnDesc `protobuf:"bytes,4,rep,name=wanted,proto3" json:"wanted,omitempty"`
-	// A request for the columns has it from feature level 4 on, and may then get instants.
+	// A request for the columns has it too, and may get instants.
 	TimeZone string `protobuf:"bytes,5,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	// limit is how many rows are enough; 0 for all.
 	Limit         int64 `protobuf:"varint,6,opt,name=limit,proto3" json:"limit,omitempty"`
@@ -6956,7 +6956,7 @@ func (*SealReply) Descriptor() ([]byte, []int) {
 	return file_bepb_be_proto_rawDescGZIP(), []int{85}
 }
 
-// FlushRequest has a table's async groups committed for a reader (peer.FlushService). It needs feature level 7.
+// FlushRequest has a table's async groups committed for a reader (peer.FlushService).
 type FlushRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	TableId int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`

@@ -114,11 +114,11 @@ type BackendClient interface {
 	PinFiles(ctx context.Context, in *PinFilesRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[PinFilesReply], error)
 	// RenewFiles keeps pinned files for longer.
 	RenewFiles(ctx context.Context, in *RenewFilesRequest, opts ...grpc.CallOption) (*RenewFilesReply, error)
-	// CheckJob looks at a Routine Load without loading anything. This call and the next need feature level 3.
+	// CheckJob looks at a Routine Load without loading anything.
 	CheckJob(ctx context.Context, in *CheckJobRequest, opts ...grpc.CallOption) (*KafkaTopic, error)
 	// RunTask loads some partitions of a job's topic for as long as the stream lasts. It ends at its first error.
 	RunTask(ctx context.Context, in *RoutineJob, opts ...grpc.CallOption) (grpc.ServerStreamingClient[TaskReport], error)
-	// CoolTablet moves the rows of a replica to S3. This call and the next need feature level 5.
+	// CoolTablet moves the rows of a replica to S3.
 	CoolTablet(ctx context.Context, in *CoolTabletRequest, opts ...grpc.CallOption) (*CoolTabletReply, error)
 	// UseResource works on the objects of a resource, which FEs cannot reach.
 	UseResource(ctx context.Context, in *ResourceRequest, opts ...grpc.CallOption) (*ResourceReply, error)
@@ -559,11 +559,11 @@ type BackendServer interface {
 	PinFiles(*PinFilesRequest, grpc.ServerStreamingServer[PinFilesReply]) error
 	// RenewFiles keeps pinned files for longer.
 	RenewFiles(context.Context, *RenewFilesRequest) (*RenewFilesReply, error)
-	// CheckJob looks at a Routine Load without loading anything. This call and the next need feature level 3.
+	// CheckJob looks at a Routine Load without loading anything.
 	CheckJob(context.Context, *CheckJobRequest) (*KafkaTopic, error)
 	// RunTask loads some partitions of a job's topic for as long as the stream lasts. It ends at its first error.
 	RunTask(*RoutineJob, grpc.ServerStreamingServer[TaskReport]) error
-	// CoolTablet moves the rows of a replica to S3. This call and the next need feature level 5.
+	// CoolTablet moves the rows of a replica to S3.
 	CoolTablet(context.Context, *CoolTabletRequest) (*CoolTabletReply, error)
 	// UseResource works on the objects of a resource, which FEs cannot reach.
 	UseResource(context.Context, *ResourceRequest) (*ResourceReply, error)

@@ -3644,7 +3644,7 @@ type AwaitEarlierRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	TxnId  int64                  `protobuf:"varint,1,opt,name=txn_id,json=txnId,proto3" json:"txn_id,omitempty"`
 	WaitMs int64                  `protobuf:"varint,2,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
-	// Takes the place of txn_id for a draft, which waits for the groups that began before the call. From feature level 7 on.
+	// Takes the place of txn_id for a draft, which waits for the groups that began before the call.
 	TableId       int64 `protobuf:"varint,3,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4011,14 +4011,12 @@ type CommitRequest struct {
 	Tokens  []byte  `protobuf:"bytes,12,opt,name=tokens,proto3" json:"tokens,omitempty"`
 	Repeats int64   `protobuf:"varint,13,opt,name=repeats,proto3" json:"repeats,omitempty"`
 	Holders []int64 `protobuf:"varint,14,rep,packed,name=holders,proto3" json:"holders,omitempty"`
-	// The load for which a transaction that was begun ahead is committed. Only its request_id,
-	// label and timeout_ms count.
+	// No backend at the floor sends name or next.
 	Name *BeginRequest `protobuf:"bytes,15,opt,name=name,proto3" json:"name,omitempty"`
-	// Asks for the table's next transaction, under this request id.
-	Next []byte `protobuf:"bytes,16,opt,name=next,proto3" json:"next,omitempty"`
+	Next []byte        `protobuf:"bytes,16,opt,name=next,proto3" json:"next,omitempty"`
 	// An encoded metapb.Progress, if the load is a batch of a Routine Load.
 	Progress []byte `protobuf:"bytes,17,opt,name=progress,proto3" json:"progress,omitempty"`
-	// Takes the place of txn_id, from feature level 5 on.
+	// Takes the place of txn_id.
 	Draft *Draft `protobuf:"bytes,18,opt,name=draft,proto3" json:"draft,omitempty"`
 	// The rows are a partial update.
 	Partial bool `protobuf:"varint,19,opt,name=partial,proto3" json:"partial,omitempty"`
@@ -4400,7 +4398,7 @@ type CommitReply struct {
 	Index uint64 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
 	// If there are any, nothing was committed and state is PREPARE.
 	Taken []*TokenHolder `protobuf:"bytes,3,rep,name=taken,proto3" json:"taken,omitempty"`
-	// Absent if none was begun.
+	// Not sent any more.
 	Next *BeginReply `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"`
 	// The commit, or a later entry.
 	LogMark *LogMark `protobuf:"bytes,5,opt,name=log_mark,json=logMark,proto3" json:"log_mark,omitempty"`
@@ -5899,8 +5897,7 @@ type CatalogEvent struct {
 	Roles            [][]byte          `protobuf:"bytes,12,rep,name=roles,proto3" json:"roles,omitempty"`
 	DroppedRoles     []string          `protobuf:"bytes,13,rep,name=dropped_roles,json=droppedRoles,proto3" json:"dropped_roles,omitempty"`
 	// The last change in the event, or a later entry. Missing in a keep-alive.
-	LogMark *LogMark `protobuf:"bytes,14,opt,name=log_mark,json=logMark,proto3" json:"log_mark,omitempty"`
-	// From feature level 5 on.
+	LogMark          *LogMark       `protobuf:"bytes,14,opt,name=log_mark,json=logMark,proto3" json:"log_mark,omitempty"`
 	Resources        [][]byte       `protobuf:"bytes,15,rep,name=resources,proto3" json:"resources,omitempty"`
 	DroppedResources []int64        `protobuf:"varint,16,rep,packed,name=dropped_resources,json=droppedResources,proto3" json:"dropped_resources,omitempty"`
 	ChangedTables    []*TableChange `protobuf:"bytes,17,rep,name=changed_tables,json=changedTables,proto3" json:"changed_tables,omitempty"`

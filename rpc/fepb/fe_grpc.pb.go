@@ -98,7 +98,7 @@ type FrontendClient interface {
 	TakeIDs(ctx context.Context, in *TakeIDsRequest, opts ...grpc.CallOption) (*TakeIDsReply, error)
 	// CheckToken is the first look at a load with a token. The leader answers.
 	CheckToken(ctx context.Context, in *CheckTokenRequest, opts ...grpc.CallOption) (*CheckTokenReply, error)
-	// ReportLogin has the leader count a failed login, or forget a user's failures after a success. From feature level 5 on.
+	// ReportLogin has the leader count a failed login, or forget a user's failures after a success.
 	ReportLogin(ctx context.Context, in *ReportLoginRequest, opts ...grpc.CallOption) (*ReportLoginReply, error)
 	// MayStop asks the leader whether a majority needs a node that an upgrade restarts.
 	MayStop(ctx context.Context, in *MayStopRequest, opts ...grpc.CallOption) (*MayStopReply, error)
@@ -491,7 +491,7 @@ type FrontendServer interface {
 	TakeIDs(context.Context, *TakeIDsRequest) (*TakeIDsReply, error)
 	// CheckToken is the first look at a load with a token. The leader answers.
 	CheckToken(context.Context, *CheckTokenRequest) (*CheckTokenReply, error)
-	// ReportLogin has the leader count a failed login, or forget a user's failures after a success. From feature level 5 on.
+	// ReportLogin has the leader count a failed login, or forget a user's failures after a success.
 	ReportLogin(context.Context, *ReportLoginRequest) (*ReportLoginReply, error)
 	// MayStop asks the leader whether a majority needs a node that an upgrade restarts.
 	MayStop(context.Context, *MayStopRequest) (*MayStopReply, error)

@@ -126,10 +126,9 @@ type BackupJob struct {
 	FirstId        int64                  `protobuf:"varint,15,opt,name=first_id,json=firstId,proto3" json:"first_id,omitempty"`
 	NextId         int64                  `protobuf:"varint,16,opt,name=next_id,json=nextId,proto3" json:"next_id,omitempty"`
 	KeepDynamic    bool                   `protobuf:"varint,17,opt,name=keep_dynamic,json=keepDynamic,proto3" json:"keep_dynamic,omitempty"`
-	// From feature level 3 on.
-	PartitionIds  []int64 `protobuf:"varint,18,rep,packed,name=partition_ids,json=partitionIds,proto3" json:"partition_ids,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	PartitionIds   []int64                `protobuf:"varint,18,rep,packed,name=partition_ids,json=partitionIds,proto3" json:"partition_ids,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *BackupJob) Reset() {
@@ -505,12 +504,10 @@ type CommitRestore struct {
 	Versions  map[int64]int64 `protobuf:"bytes,4,rep,name=versions,proto3" json:"versions,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	Forgotten map[int64]int64 `protobuf:"bytes,5,rep,name=forgotten,proto3" json:"forgotten,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// By backend.
-	BootEpochs map[int64]uint64 `protobuf:"bytes,6,rep,name=boot_epochs,json=bootEpochs,proto3" json:"boot_epochs,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	// From feature level 3 on.
-	RoutineLoads []*RoutineLoad `protobuf:"bytes,7,rep,name=routine_loads,json=routineLoads,proto3" json:"routine_loads,omitempty"`
-	// From feature level 4 on.
-	DatabaseTtl string `protobuf:"bytes,8,opt,name=database_ttl,json=databaseTtl,proto3" json:"database_ttl,omitempty"`
-	// By partition. From feature level 7 on.
+	BootEpochs   map[int64]uint64 `protobuf:"bytes,6,rep,name=boot_epochs,json=bootEpochs,proto3" json:"boot_epochs,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	RoutineLoads []*RoutineLoad   `protobuf:"bytes,7,rep,name=routine_loads,json=routineLoads,proto3" json:"routine_loads,omitempty"`
+	DatabaseTtl  string           `protobuf:"bytes,8,opt,name=database_ttl,json=databaseTtl,proto3" json:"database_ttl,omitempty"`
+	// By partition.
 	WrittenMs     map[int64]int64 `protobuf:"bytes,9,rep,name=written_ms,json=writtenMs,proto3" json:"written_ms,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -949,16 +949,14 @@ type Properties struct {
 	TimeSeriesTimeThresholdS int64                  `protobuf:"varint,20,opt,name=time_series_time_threshold_s,json=timeSeriesTimeThresholdS,proto3" json:"time_series_time_threshold_s,omitempty"`
 	ColocateWith             string                 `protobuf:"bytes,21,opt,name=colocate_with,json=colocateWith,proto3" json:"colocate_with,omitempty"`
 	SequenceType             string                 `protobuf:"bytes,22,opt,name=sequence_type,json=sequenceType,proto3" json:"sequence_type,omitempty"`
-	// From feature level 4 on.
-	SeriesKey string `protobuf:"bytes,31,opt,name=series_key,json=seriesKey,proto3" json:"series_key,omitempty"`
-	// From feature level 5 on.
-	StoragePolicy string   `protobuf:"bytes,32,opt,name=storage_policy,json=storagePolicy,proto3" json:"storage_policy,omitempty"`
-	SplitVariants bool     `protobuf:"varint,35,opt,name=split_variants,json=splitVariants,proto3" json:"split_variants,omitempty"`
-	MergePoints   bool     `protobuf:"varint,36,opt,name=merge_points,json=mergePoints,proto3" json:"merge_points,omitempty"`
-	Dynamic       *Dynamic `protobuf:"bytes,100,opt,name=dynamic,proto3" json:"dynamic,omitempty"`
-	BadRows       *BadRows `protobuf:"bytes,140,opt,name=bad_rows,json=badRows,proto3" json:"bad_rows,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	SeriesKey                string                 `protobuf:"bytes,31,opt,name=series_key,json=seriesKey,proto3" json:"series_key,omitempty"`
+	StoragePolicy            string                 `protobuf:"bytes,32,opt,name=storage_policy,json=storagePolicy,proto3" json:"storage_policy,omitempty"`
+	SplitVariants            bool                   `protobuf:"varint,35,opt,name=split_variants,json=splitVariants,proto3" json:"split_variants,omitempty"`
+	MergePoints              bool                   `protobuf:"varint,36,opt,name=merge_points,json=mergePoints,proto3" json:"merge_points,omitempty"`
+	Dynamic                  *Dynamic               `protobuf:"bytes,100,opt,name=dynamic,proto3" json:"dynamic,omitempty"`
+	BadRows                  *BadRows               `protobuf:"bytes,140,opt,name=bad_rows,json=badRows,proto3" json:"bad_rows,omitempty"`
+	unknownFields            protoimpl.UnknownFields
+	sizeCache                protoimpl.SizeCache
 }
 
 func (x *Properties) Reset() {
@@ -1277,14 +1275,12 @@ func (x *BadRows) GetFull() bool {
 }
 
 type Replica struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Id        int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	BackendId int64                  `protobuf:"varint,2,opt,name=backend_id,json=backendId,proto3" json:"backend_id,omitempty"`
-	FromClone bool                   `protobuf:"varint,3,opt,name=from_clone,json=fromClone,proto3" json:"from_clone,omitempty"`
-	// From feature level 3 on.
-	Since int64 `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`
-	// From feature level 5 on.
-	Cloned        bool `protobuf:"varint,5,opt,name=cloned,proto3" json:"cloned,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	BackendId     int64                  `protobuf:"varint,2,opt,name=backend_id,json=backendId,proto3" json:"backend_id,omitempty"`
+	FromClone     bool                   `protobuf:"varint,3,opt,name=from_clone,json=fromClone,proto3" json:"from_clone,omitempty"`
+	Since         int64                  `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`
+	Cloned        bool                   `protobuf:"varint,5,opt,name=cloned,proto3" json:"cloned,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1801,7 +1797,7 @@ type Partition struct {
 	Values        []*Tuple               `protobuf:"bytes,102,rep,name=values,proto3" json:"values,omitempty"`
 	Kept          bool                   `protobuf:"varint,103,opt,name=kept,proto3" json:"kept,omitempty"`
 	StoragePolicy string                 `protobuf:"bytes,104,opt,name=storage_policy,json=storagePolicy,proto3" json:"storage_policy,omitempty"`
-	// meta.Exemption, from feature level 7 on.
+	// meta.Exemption.
 	Refilled         bool  `protobuf:"varint,105,opt,name=refilled,proto3" json:"refilled,omitempty"`
 	ExemptionPending bool  `protobuf:"varint,106,opt,name=exemption_pending,json=exemptionPending,proto3" json:"exemption_pending,omitempty"`
 	CountedBytes     int64 `protobuf:"varint,107,opt,name=counted_bytes,json=countedBytes,proto3" json:"counted_bytes,omitempty"`
@@ -3172,7 +3168,7 @@ func (x *Backend) GetSite() *Site {
 	return nil
 }
 
-// Site is where a node runs. From feature level 5 on.
+// Site is where a node runs.
 type Site struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Zone          string                 `protobuf:"bytes,1,opt,name=zone,proto3" json:"zone,omitempty"`
@@ -3297,7 +3293,7 @@ type Frontend struct {
 	// The newest feature level that its build knows; 0 is 1.
 	FeatureLevel uint32 `protobuf:"varint,10,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	Site         *Site  `protobuf:"bytes,14,opt,name=site,proto3" json:"site,omitempty"`
-	// The fingerprint of its meta_dir, from feature level 6 on.
+	// The fingerprint of its meta_dir.
 	Directory     string `protobuf:"bytes,15,opt,name=directory,proto3" json:"directory,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3439,11 +3435,9 @@ type User struct {
 	// Privileges on everything.
 	Grants []string `protobuf:"bytes,4,rep,name=grants,proto3" json:"grants,omitempty"`
 	// Those on one database or table.
-	GrantsOn []*Grant `protobuf:"bytes,5,rep,name=grants_on,json=grantsOn,proto3" json:"grants_on,omitempty"`
-	Roles    []string `protobuf:"bytes,6,rep,name=roles,proto3" json:"roles,omitempty"`
-	// From feature level 3 on.
-	PasswordIndex uint64 `protobuf:"varint,7,opt,name=password_index,json=passwordIndex,proto3" json:"password_index,omitempty"`
-	// From feature level 5 on.
+	GrantsOn      []*Grant `protobuf:"bytes,5,rep,name=grants_on,json=grantsOn,proto3" json:"grants_on,omitempty"`
+	Roles         []string `protobuf:"bytes,6,rep,name=roles,proto3" json:"roles,omitempty"`
+	PasswordIndex uint64   `protobuf:"varint,7,opt,name=password_index,json=passwordIndex,proto3" json:"password_index,omitempty"`
 	Account       *Account `protobuf:"bytes,8,opt,name=account,proto3" json:"account,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

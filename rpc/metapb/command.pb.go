@@ -33,7 +33,7 @@ type Command struct {
 	WallMs    int64  `protobuf:"varint,3,opt,name=wall_ms,json=wallMs,proto3" json:"wall_ms,omitempty"`
 	// Of the command of a client's statement; request_id is empty then.
 	Request *Request `protobuf:"bytes,4,opt,name=request,proto3" json:"request,omitempty"`
-	// In place of a body: encoded commands, which are applied in this order. From feature level 3 on.
+	// In place of a body: encoded commands, which are applied in this order.
 	Joined [][]byte `protobuf:"bytes,5,rep,name=joined,proto3" json:"joined,omitempty"`
 	// Types that are valid to be assigned to Body:
 	//
@@ -2120,7 +2120,6 @@ func (x *MarkHeldBack) GetHeldBack() bool {
 	return false
 }
 
-// From feature level 7 on.
 type RecordSizes struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	TableId int64                  `protobuf:"varint,1,opt,name=table_id,json=tableId,proto3" json:"table_id,omitempty"`
@@ -6032,18 +6031,15 @@ type CommitTxn struct {
 	CopiedTablet       int64                  `protobuf:"varint,121,opt,name=copied_tablet,json=copiedTablet,proto3" json:"copied_tablet,omitempty"`
 	CopiedMore         bool                   `protobuf:"varint,122,opt,name=copied_more,json=copiedMore,proto3" json:"copied_more,omitempty"`
 	// txn.Claim; tokens take 12 bytes each.
-	Tokens  []byte  `protobuf:"bytes,9,opt,name=tokens,proto3" json:"tokens,omitempty"`
-	Repeats int64   `protobuf:"varint,10,opt,name=repeats,proto3" json:"repeats,omitempty"`
-	Holders []int64 `protobuf:"varint,11,rep,packed,name=holders,proto3" json:"holders,omitempty"`
-	// From feature level 3 on.
+	Tokens   []byte    `protobuf:"bytes,9,opt,name=tokens,proto3" json:"tokens,omitempty"`
+	Repeats  int64     `protobuf:"varint,10,opt,name=repeats,proto3" json:"repeats,omitempty"`
+	Holders  []int64   `protobuf:"varint,11,rep,packed,name=holders,proto3" json:"holders,omitempty"`
 	Small    bool      `protobuf:"varint,12,opt,name=small,proto3" json:"small,omitempty"`
 	Name     *Naming   `protobuf:"bytes,13,opt,name=name,proto3" json:"name,omitempty"`
 	Next     []byte    `protobuf:"bytes,14,opt,name=next,proto3" json:"next,omitempty"`
 	Progress *Progress `protobuf:"bytes,15,opt,name=progress,proto3" json:"progress,omitempty"`
-	// From feature level 5 on.
-	Draft *Draft `protobuf:"bytes,16,opt,name=draft,proto3" json:"draft,omitempty"`
-	// From feature level 7 on.
-	Partial bool `protobuf:"varint,17,opt,name=partial,proto3" json:"partial,omitempty"`
+	Draft    *Draft    `protobuf:"bytes,16,opt,name=draft,proto3" json:"draft,omitempty"`
+	Partial  bool      `protobuf:"varint,17,opt,name=partial,proto3" json:"partial,omitempty"`
 	// From feature level 8 on.
 	Derived       []byte      `protobuf:"bytes,18,opt,name=derived,proto3" json:"derived,omitempty"`
 	LogsFull      bool        `protobuf:"varint,19,opt,name=logs_full,json=logsFull,proto3" json:"logs_full,omitempty"`
@@ -7259,11 +7255,10 @@ func (x *DropReplica) GetReplicaId() int64 {
 }
 
 type Tick struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	DeltaMs int64                  `protobuf:"varint,1,opt,name=delta_ms,json=deltaMs,proto3" json:"delta_ms,omitempty"`
-	Term    uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
-	// From feature level 7 on.
-	ShortenLogs   bool `protobuf:"varint,3,opt,name=shorten_logs,json=shortenLogs,proto3" json:"shorten_logs,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	DeltaMs       int64                  `protobuf:"varint,1,opt,name=delta_ms,json=deltaMs,proto3" json:"delta_ms,omitempty"`
+	Term          uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
+	ShortenLogs   bool                   `protobuf:"varint,3,opt,name=shorten_logs,json=shortenLogs,proto3" json:"shorten_logs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

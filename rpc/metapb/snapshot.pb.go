@@ -447,7 +447,7 @@ type SnapshotRecord_NamedLocks struct {
 }
 
 type SnapshotRecord_ForgottenBefore struct {
-	// txn.Book.ForgottenBefore, from feature level 5 on.
+	// txn.Book.ForgottenBefore.
 	ForgottenBefore int64 `protobuf:"varint,211,opt,name=forgotten_before,json=forgottenBefore,proto3,oneof"`
 }
 

@@ -96,7 +96,7 @@ type GroupRecord struct {
 	LostRows   string    `protobuf:"bytes,7,opt,name=lost_rows,json=lostRows,proto3" json:"lost_rows,omitempty"`
 	Passed     []*Passed `protobuf:"bytes,8,rep,name=passed,proto3" json:"passed,omitempty"`
 	Restored   bool      `protobuf:"varint,9,opt,name=restored,proto3" json:"restored,omitempty"`
-	// Of a witnessed group, from feature level 2 on.
+	// Of a witnessed group.
 	Copies        []*WalCopy `protobuf:"bytes,10,rep,name=copies,proto3" json:"copies,omitempty"`
 	Reclaimed     bool       `protobuf:"varint,11,opt,name=reclaimed,proto3" json:"reclaimed,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -528,11 +528,10 @@ type Txn struct {
 	Repeats         int64                  `protobuf:"varint,29,opt,name=repeats,proto3" json:"repeats,omitempty"`
 	Reused          int64                  `protobuf:"varint,30,opt,name=reused,proto3" json:"reused,omitempty"`
 	Awaits          []int64                `protobuf:"varint,31,rep,packed,name=awaits,proto3" json:"awaits,omitempty"`
-	// From feature level 5 on.
-	DraftId       int64  `protobuf:"varint,32,opt,name=draft_id,json=draftId,proto3" json:"draft_id,omitempty"`
-	Members       []byte `protobuf:"bytes,33,opt,name=members,proto3" json:"members,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	DraftId         int64                  `protobuf:"varint,32,opt,name=draft_id,json=draftId,proto3" json:"draft_id,omitempty"`
+	Members         []byte                 `protobuf:"bytes,33,opt,name=members,proto3" json:"members,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Txn) Reset() {

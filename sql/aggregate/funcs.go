@@ -115,7 +115,7 @@ func (t *translator) sortedDoubles(x operand) (sorted, count *expr.Node) {
 
 // approximatePercentile takes digest_quantile for the rows of a group, since that is faster where values repeat.
 func approximatePercentile(t *translator, a []operand) (operand, error) {
-	if t.call.Over == nil && t.rows == nil && t.HasDigest() {
+	if t.call.Over == nil && t.rows == nil {
 		return percentile("digest_quantile")(t, a)
 	}
 	return percentile("approx_quantile")(t, a)

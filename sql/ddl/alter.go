@@ -19,7 +19,7 @@ type AlterTable struct {
 	Distribution *Distribution
 	// Timeout bounds a job; 0 is the default.
 	Timeout time.Duration
-	// SpellsKeys is set by the caller for migration tools, from meta.KeySpellingLevel on.
+	// SpellsKeys is set by the caller for migration tools.
 	SpellsKeys bool
 	changes    []change
 }

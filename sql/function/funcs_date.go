@@ -134,9 +134,6 @@ func addMillis(sign expr.Template) entry {
 	return formula(datetime(value.MaxDateTimeScale), "CASE WHEN $2 BETWEEN -4e14 AND 4e14 THEN in_calendar($1 "+sign+" to_microseconds($2 * 1000)) END", aTimestamp, aLong).adds()
 }
 
-// floorTimeLevel is the feature level from which all backends have the function floor_time.
-const floorTimeLevel = 4
-
 var floorTimes = map[string]expr.Template{
 	"second": "floor_time($1, 1)", "minute": "floor_time($1, 60)", "hour": "floor_time($1, 3600)", "day": "floor_time($1, 86400)",
 }
@@ -144,7 +141,7 @@ var floorTimes = map[string]expr.Template{
 // startOf truncates a time. floor_time is far faster, but the engine skips row groups only for a
 // condition on its own date_trunc.
 func (t *Translator) startOf(unit string, m Value) *expr.Node {
-	if form, ok := floorTimes[unit]; ok && t.Grouping && m.Type.Kind == value.DateTime && !m.Node.IsConstant() && t.hasLevel(floorTimeLevel) {
+	if form, ok := floorTimes[unit]; ok && t.Grouping && m.Type.Kind == value.DateTime && !m.Node.IsConstant() {
 		return expr.SQL(form, m.Node)
 	}
 	return expr.SQL("date_trunc($1, $2)", expr.Quote(unit), m.Node)

@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
-	"dorisgo/meta"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/syntax"
 	"dorisgo/value"
@@ -63,12 +62,6 @@ func setFuncs() map[string]entry {
 	for _, name := range []string{"bitmap_and", "bitmap_or", "bitmap_xor", "bitmap_and_not", "bitmap_andnot"} {
 		table[name+"_count"] = countOfResult(table[name])
 	}
-	for name, f := range table {
-		table[name] = takes(f.min, f.max, func(t *Translator, a []Value) (Value, error) {
-			t.needSets()
-			return f.build(t, a)
-		}).with(f.traits)
-	}
 	return table
 }
 
@@ -84,15 +77,8 @@ func setCall(name string, args int) expr.Template {
 	return expr.Template("set_call('" + name + "', " + [...]string{1: "$1, '', ''", 2: "$1, $2, ''", 3: "$1, $2, $3"}[args] + ")")
 }
 
-func (t *Translator) needSets() {
-	if !t.hasLevel(meta.SetLevel) {
-		t.refuse(doriserr.New(doriserr.Unsupported, "BITMAP and HLL need feature level %d: finish the cluster's upgrade", meta.SetLevel))
-	}
-}
-
 // Set is an argument that must have the type BITMAP or HLL.
 func (t *Translator) Set(x Value, typ value.Type) *expr.Node {
-	t.needSets()
 	if !x.Null && x.Type != typ {
 		t.refuse(doriserr.New(doriserr.Analysis, "the function needs an argument of type %s, not %s: to_bitmap and hll_hash make sets of values", typ, x.Type))
 	}

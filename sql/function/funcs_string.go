@@ -284,7 +284,7 @@ const lacksGroup = `TRY_CAST(list_max(regexp_extract_all($1, '(?s)\\(?:([0-9])|.
 // validEscapes matches a replacement up to the first backslash that precedes neither a digit nor a backslash.
 const validEscapes = `'^(?:[^\\]|\\[0-9\\])*'`
 
-// engineReplace is for patterns of any size: under its plain name, a backend's macro would repeat them outside of the budget.
+// engineReplace is for patterns of any size: under its plain name, the macro of a backend of 0.8.0 would repeat them outside of the budget.
 const engineReplace = "system.main.regexp_replace"
 
 // regexpReplace is a call that takes any replacement, as in Doris, where DuckDB 2 would fail. One that names

@@ -173,14 +173,11 @@ func (t *Translator) shiftInstant(d, n Value, unit string, sub bool) (Value, err
 
 // like is the instant of a local time. Of a repeated one it takes that with the offset of another instant.
 func (t *Translator) like(local, other Value) Value {
-	if value.IsUTC(t.Now.Location()) || !t.hasLevel(instantLikeLevel) {
+	if value.IsUTC(t.Now.Location()) {
 		return t.near(local, other)
 	}
 	return local.marked(other.Type).With(expr.SQL("instant_like($1, $2, $3)", local.Node, t.zone(), other.Node))
 }
-
-// instantLikeLevel is the feature level from which all backends have the function instant_like.
-const instantLikeLevel = 5
 
 // near is the instant of a local time that was rounded from another instant, with that one's offset if possible.
 func (t *Translator) near(local, other Value) Value {

@@ -248,7 +248,7 @@ func (t *Translator) castNested(x Value, typ value.Type) (Value, error) {
 			}
 		}
 	}
-	if (x.Class() == TextClass || x.Type == VariantArray) && strings.Contains(typ.String(), "struct<") && t.hasLevel(3) {
+	if (x.Class() == TextClass || x.Type == VariantArray) && strings.Contains(typ.String(), "struct<") {
 		return Typed(typ, "nested_by_name($1, $2, $3)", AsText(x), expr.Quote(typ.String()), t.zone()), nil
 	}
 	return Value{Node: tokenIn(x, typ, t.zone()), Type: typ}, nil

@@ -17,9 +17,6 @@ import (
 // An origin never changes the rows of a result. And a column of instants gets the time that the value shows: on the
 // way there, the origin only chooses between the two repeated hours (Translator.Stored).
 
-// instantsLevel is the feature level from which all backends have the functions of instants.
-const instantsLevel = 4
-
 // Origin is the instant that a DATETIME or a text shows. That of an ARRAY has its elements in UTC.
 type Origin struct {
 	// Partial says that the instant is NULL in rows where the value is a plain local time.
@@ -76,7 +73,7 @@ func (t *Translator) LosesInstant(x Value, typ value.Type) bool {
 
 // tracksOrigins is false in a zone with one offset, where each local time is one instant.
 func (t *Translator) tracksOrigins() bool {
-	return !value.IsFixed(t.Now.Location()) && t.hasLevel(instantsLevel)
+	return !value.IsFixed(t.Now.Location())
 }
 
 // Finished is an expression with the origin that its rule gave it, or with that of a literal.

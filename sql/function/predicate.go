@@ -217,7 +217,7 @@ func (t *Translator) In(x Value, list []Value, write func(left *expr.Node, value
 			byKey[k], groups = g, append(groups, g)
 		}
 		g.values, g.args = append(g.values, r.Node), append(g.args, Coerced(element, r))
-		if len(list) >= minPacked && t.hasLevel(5) {
+		if len(list) >= minPacked {
 			g.packed.add(l, r)
 		}
 	}

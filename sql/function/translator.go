@@ -101,19 +101,10 @@ func (t *Translator) now() time.Time {
 	return t.Now
 }
 
-// digestLevel is the feature level from which all backends have the function digest_quantile.
-const digestLevel = 5
-
-// HasDigest reports whether a statement may call that function.
-func (s *Session) HasDigest() bool { return s.hasLevel(digestLevel) }
-
 // hasLevel reports whether all backends know what a feature level brings.
 func (s *Session) hasLevel(level uint32) bool {
 	return s.FeatureLevel == nil || s.FeatureLevel() >= level
 }
-
-// HasDuckDB2 reports whether no backend has DuckDB 1.5.6, which those up to feature level 4 do.
-func (s *Session) HasDuckDB2() bool { return s.hasLevel(5) }
 
 // Analyzer is a, or the nearest one that all backends know: fulltext.Default came with feature level 8.
 func (s *Session) Analyzer(a fulltext.Analyzer) fulltext.Analyzer {

@@ -22,8 +22,6 @@ const (
 	fewOffsets = 32
 	// maxOffsetText bounds how much text the offsets of one call repeat.
 	maxOffsetText = 32 << 10
-	// zoneOffsetLevel is a feature level at which all backends have zone_offset.
-	zoneOffsetLevel = 3
 )
 
 type offset struct {
@@ -55,7 +53,7 @@ func (t *Translator) offsetAt(when *expr.Node, local bool) *expr.Node {
 	case len(list) == 1:
 		return expr.Raw(strconv.Itoa(list[0].seconds))
 	case list == nil, len(list)*when.Size() > maxOffsetText,
-		(when.IsConstant() || len(list) > fewOffsets) && t.hasLevel(zoneOffsetLevel): // one call costs less than planning a long CASE
+		when.IsConstant() || len(list) > fewOffsets: // one call costs less than planning a long CASE
 		return expr.SQL("zone_offset($1, $2, $3)", when, t.zone(), strconv.FormatBool(local))
 	}
 	var branches []*expr.Node

@@ -16,9 +16,6 @@ import (
 
 const using = "INVERTED"
 
-// EscapesLevel is the feature level from which all backends obey the property ansi_escapes.
-const EscapesLevel = 5
-
 // Is reports whether an index is an inverted one.
 func Is(x *meta.Index) bool { return x.IsSearch() && strings.HasPrefix(x.Detail, using) }
 

@@ -16,9 +16,6 @@ import (
 // domain of the stored JSON is like that of any column. The others are only tests by which a scan drops rows
 // early, so they guarantee no condition.
 
-// pathDomainLevel is the feature level from which backends get the domains of paths.
-const pathDomainLevel = 5
-
 // kinds is more than the number of value.Kinds.
 const kinds = 256
 
@@ -52,7 +49,7 @@ func (s *solver) domainKey(x *expr.Node) (key int, typ value.Type, ok bool) {
 		x, typ = x.Args[0], as
 	}
 	c := ColumnOf(x)
-	if c == nil || c.Path == "" || c.Table.number != s.ref.number || !s.ref.stored() || !s.t.HasLevel(pathDomainLevel) {
+	if c == nil || c.Path == "" || c.Table.number != s.ref.number || !s.ref.stored() {
 		return 0, typ, false
 	}
 	return s.ref.readingKey(c.Index, typ.Kind), typ, true

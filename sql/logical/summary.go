@@ -70,18 +70,12 @@ func (t *Tree) summarize(q *Query) {
 	t.followSummary(q, s)
 }
 
-// tiesLevel is the feature level from which all backends obey bepb.Summary.Ties.
-const tiesLevel = 5
-
 // firstOfEach is the shortcut of a query whose rows matter only where x, perhaps a row_number(), is 1.
 func (t *Tree) firstOfEach(q *Query, x *expr.Node) {
 	if x.Kind != expr.Window || x.Name != "row_number" || len(q.Windows) != 1 || len(q.windowOrder) == 0 || q.Grouped {
 		return
 	}
 	s, o := &summary{Summary: &bepb.Summary{WholeRows: true, Ties: len(q.windowOrder) > 1}}, q.windowOrder[0]
-	if s.Ties && !t.HasLevel(tiesLevel) {
-		return
-	}
 	if c := origin(o.Key); o.NullsFirst && (c == nil || c.Table.Table.Columns[c.Index].Nullable) {
 		return
 	}
@@ -171,13 +165,10 @@ func (t *Tree) takeSummary(ref *TableRef, tr trail, s *bepb.Summary, counting *Q
 	ref.Shortcut = shortcut
 }
 
-// tallyLevel is the feature level from which all backends count the rows for each key of a summary.
-const tallyLevel = 5
-
 // mayTally reports whether a summary only counts the rows for each value of a text. The first groups, or a materialized view, would read less.
 func (t *Tree) mayTally(ref *TableRef, s *bepb.Summary) bool {
 	return len(s.Keys) == 1 && ref.Stored()[s.Keys[0]].Type.IsVar() && s.Extremes == nil && s.Counted == nil &&
-		ref.Shortcut == nil && len(ref.Table.MaterializedViews()) == 0 && t.HasLevel(tallyLevel)
+		ref.Shortcut == nil && len(ref.Table.MaterializedViews()) == 0
 }
 
 // weightColumn is bepb.Summary.Weight. To a scan that takes no shortcut, it is a column that was added

@@ -26,8 +26,6 @@ type Tree struct {
 	Zone      *time.Location
 	Shortcuts bool
 	Fold      func(sql string) (*block.Block, error)
-	// HasLevel reports whether all backends have what a feature level added.
-	HasLevel func(level uint32) bool
 	// RollupOf translates a materialized view of the table in a source. If it is nil, no view is matched.
 	RollupOf func(v *meta.Table, src *Source) (*Rollup, error)
 	// QuotesHidden says that a view computes something from tables that the user may not read. So

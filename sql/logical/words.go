@@ -16,9 +16,6 @@ type Search struct {
 	Query    *fulltext.Query
 }
 
-// searchLevel is the feature level from which the scans of all backends decide a fulltext.Search.
-const searchLevel = 5
-
 // findWords gives a table the Words that follow from its filters.
 func (t *Tree) findWords(ref *TableRef) {
 	if t.NoIndexes || len(ref.known()) == 0 {
@@ -32,7 +29,7 @@ func (t *Tree) findWords(ref *TableRef) {
 	for _, cond := range expr.Unique(conjunctsOf(ref.known())) {
 		c, exact := f.where(cond, fulltext.Outcome{})
 		all = append(all, c)
-		if exact && ref.stored() && t.Shortcuts && t.HasLevel(searchLevel) {
+		if exact && ref.stored() && t.Shortcuts {
 			ref.searched = append(ref.searched, cond)
 		}
 	}

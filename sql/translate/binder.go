@@ -76,7 +76,6 @@ func newBinder(env *Env, root syntax.Node) *binder {
 	if env.Shortcuts && env.MatchViews {
 		tree.RollupOf = b.cachedRollup
 	}
-	tree.HasLevel = func(level uint32) bool { return b.level == nil || b.level() >= level }
 	b.setEnv(env)
 	return b
 }

@@ -214,13 +214,11 @@ func (b *binder) join(j *syntax.Join, sc *scope) *expr.Node {
 	}
 	sc.noteJoin(j, rights)
 	filteredRange := logical.IsFilteredRange(on, lefts, rights)
-	if filteredRange && b.rules.HasDuckDB2() {
+	if filteredRange {
 		on = logical.HideThirdInequality(on, lefts, rights)
 	}
 	on = sc.LimitEqualities(on)
-	if j.Kind == syntax.InnerJoin || b.rules.HasDuckDB2() { // DuckDB 1.5.6 takes no subquery in the others
-		on = anchorDraws(on)
-	}
+	on = anchorDraws(on)
 	sc.Require(on, kind.drops(lefts, rights))
 	sc.subqueryInOn = sc.subqueryInOn || j.Kind != syntax.InnerJoin && on.Has(expr.References)
 	if filteredRange && j.Kind != syntax.InnerJoin && kind.only == bothSides {

@@ -132,7 +132,7 @@ type rowInQuery struct {
 }
 
 // rowIn is the condition, or nil where the engine's own IN is best. The engine refuses a correlated subquery.
-// To tell NULL from false it compares each row with each, and DuckDB 1.5.6 gets that wrong.
+// To tell NULL from false it compares each row with each.
 func (b *binder) rowIn(in rowInQuery, sc *scope) *expr.Node {
 	grouped := sc.Grouped && sc.inAggregate == 0
 	staysOutside := func(x *expr.Node) bool {
@@ -143,7 +143,7 @@ func (b *binder) rowIn(in rowInQuery, sc *scope) *expr.Node {
 		return nil
 	case (in.filters || !in.volatile) && !slices.ContainsFunc(in.left, staysOutside):
 		return in.byExists()
-	case !in.correlated && b.rules.HasDuckDB2():
+	case !in.correlated:
 		return nil
 	}
 	return in.byList()

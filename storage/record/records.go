@@ -17,7 +17,7 @@ import (
 const Version = 1
 
 // tabletVersion starts a tablet's record. Version 1 ended before the replica. Only the record of a
-// superseded replica has supersededVersion, which needs feature level 3.
+// superseded replica has supersededVersion.
 const tabletVersion, supersededVersion = 2, 3
 
 // Tablet is what a root keeps of a tablet.

@@ -330,18 +330,14 @@ func checkHTTPPrivileges(k *connector) {
 	k.matches(<-answer, "interrupted")
 }
 
-// TestTicketsNeedAnUpgradedCluster: a backend of 0.2.0 would take one for a wrong password. They
-// need no cluster token.
-func TestTicketsNeedAnUpgradedCluster(t *testing.T) {
+func TestTicketsNeedNoClusterToken(t *testing.T) {
 	t.Parallel()
-	for _, held := range []bool{true, false} {
-		a := startAlone(t, noFaults, fmt.Sprint("hold_feature_level=", held))
-		k := newConnector(t, &cluster{mysql: a.mysql, feHTTP: a.feHTTP}, "db")
-		k.table("DUPLICATE")
-		ticket, _ := cutTicket(k.location("/api/db/t/_stream_load"))
-		if loaded := k.put("1\tred").Status == "Success"; loaded == held || (ticket == "") != held {
-			t.Errorf("feature level held: %t, ticket: %q, loaded: %t", held, ticket, loaded)
-		}
+	a := startAlone(t, noFaults)
+	k := newConnector(t, &cluster{mysql: a.mysql, feHTTP: a.feHTTP}, "db")
+	k.table("DUPLICATE")
+	ticket, _ := cutTicket(k.location("/api/db/t/_stream_load"))
+	if loaded := k.put("1\tred").Status == "Success"; !loaded || ticket == "" {
+		t.Errorf("ticket: %q, loaded: %t", ticket, loaded)
 	}
 }
 

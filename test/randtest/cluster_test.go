@@ -49,8 +49,8 @@ func newCluster(t *testing.T, w *world, d dice) *cluster {
 // plan plans a statement with pretended sizes, so that each way to join gets its turn.
 func (c *cluster) plan(st *statement, strict bool) (*plan.Plan, error) {
 	env := &translate.Env{Catalog: c, DB: database, Now: time.Unix(0, 0).UTC(), Fold: folder(c.t, c.db), Shortcuts: st.seed%3 != 0, Strict: strict}
-	if st.seed%4 == 0 { // as in an upgrade from one of the last two releases
-		env.FeatureLevel = func() uint32 { return meta.FeatureLevel - 1 - uint32(st.seed/4%2) }
+	if st.seed%4 == 0 { // as in an upgrade from the last release
+		env.FeatureLevel = func() uint32 { return meta.MinLevel }
 	}
 	tr, err := translate.Select(st.print(mySQL), env)
 	if err != nil {

@@ -64,22 +64,18 @@ func TestChangesHoldAtOnceOnLeasedFollowers(t *testing.T) {
 	}
 }
 
-// Without zones, only a busy follower gets a lease, and only if every possible leader would respect it.
+// Without zones, only a busy follower gets a lease.
 func TestABusyFollowerGetsALease(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
-		level  uint32
 		every  time.Duration
 		leased bool
 	}{
-		{"busy", 0, 500 * time.Microsecond, true},
-		{"calm", 0, 5 * time.Millisecond, false},
-		{"busy, at an old level", meta.BusyLeaseLevel - 1, 500 * time.Microsecond, false},
+		{"busy", 500 * time.Microsecond, true},
+		{"calm", 5 * time.Millisecond, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			s := defaults
-			s.oldLevel = tc.level
-			simulate(t, s, func(c *cluster) {
+			simulate(t, defaults, func(c *cluster) {
 				holder, other := c.followers()[0], c.followers()[1]
 				hasLease := holder.frontend().Raft.HasCatalogLease
 				for _, leader := range []*node{c.leader(), other} {

@@ -306,29 +306,26 @@ func TestAFrontendKeepsABurstTogether(t *testing.T) {
 	})
 }
 
-// The frontend has not yet noticed that a backend has died. If that is of an older release, the request is not sent again.
+// The frontend has not yet noticed that a backend has died.
 func TestADeadBackendLosesItsTurn(t *testing.T) {
-	for level, mostFailures := range map[uint32]int{0: 0, meta.ForwardLevel - 1: 1} {
-		for try := range effort.Pick(3, 3, 15) { // each victim has the turn in about a third of the runs
-			s, victim := automatic, try%3
-			s.oldLevel = level
-			simulate(t, s, func(c *cluster) {
-				c.createMeasurement("m", "DUPLICATE")
-				cl := c.client()
-				cl.mustSendLines(c.fe[0], "") // with a row, a second backend would take part
-				c.be[victim].kill()
-				time.Sleep(10 * time.Millisecond)
-				failures := 0
-				for range 6 {
-					if !cl.sendLines(c.fe[0], "") {
-						failures++
-					}
+	for try := range effort.Pick(3, 3, 15) { // each victim has the turn in about a third of the runs
+		victim := try % 3
+		simulate(t, automatic, func(c *cluster) {
+			c.createMeasurement("m", "DUPLICATE")
+			cl := c.client()
+			cl.mustSendLines(c.fe[0], "") // with a row, a second backend would take part
+			c.be[victim].kill()
+			time.Sleep(10 * time.Millisecond)
+			failures := 0
+			for range 6 {
+				if !cl.sendLines(c.fe[0], "") {
+					failures++
 				}
-				if failures > mostFailures {
-					c.problem("at level %d, %d requests fail without backend %d", level, failures, victim)
-				}
-			})
-		}
+			}
+			if failures > 0 {
+				c.problem("%d requests fail without backend %d", failures, victim)
+			}
+		})
 	}
 }
 

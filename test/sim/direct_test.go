@@ -299,22 +299,18 @@ func TestASmallBodyIsPassedOnOnce(t *testing.T) {
 
 // The writes to one key keep their order, and stay async, although each reaches another backend.
 func TestForwardedLoadsKeepTheirOrder(t *testing.T) {
-	for _, level := range []uint32{0, meta.ForwardLevel - 1} {
-		s := automatic
-		s.oldLevel = level
-		simulate(t, s, func(c *cluster) {
-			c.createMeasurement("m", "UNIQUE")
-			cl := c.client()
-			const lines = 30
-			for n := range lines {
-				cl.mustSendLines(c.be[n%len(c.be)], fmt.Sprintf("m n=%di 1000000000", n))
-			}
-			time.Sleep(3 * time.Second)
-			if got, log := c.measured("m"), c.commitsOf("m"); !slices.Equal(got, []int64{lines - 1}) || len(log.origins) != 1 {
-				c.problem("the table has %v from %d backends", got, len(log.origins))
-			}
-		})
-	}
+	simulate(t, automatic, func(c *cluster) {
+		c.createMeasurement("m", "UNIQUE")
+		cl := c.client()
+		const lines = 30
+		for n := range lines {
+			cl.mustSendLines(c.be[n%len(c.be)], fmt.Sprintf("m n=%di 1000000000", n))
+		}
+		time.Sleep(3 * time.Second)
+		if got, log := c.measured("m"), c.commitsOf("m"); !slices.Equal(got, []int64{lines - 1}) || len(log.origins) != 1 {
+			c.problem("the table has %v from %d backends", got, len(log.origins))
+		}
+	})
 }
 
 // A table gets a second backend, and few more commits for that.

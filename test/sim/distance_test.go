@@ -215,7 +215,7 @@ func TestTheLeadersZoneIsLostAfterAnAnswer(t *testing.T) {
 func TestLoadsFollowTheLeaderAcrossAnUpgrade(t *testing.T) {
 	effort.Needs(t, effort.Full)
 	s := distant
-	s.oldLevel = meta.CatalogLeaseLevel - 1
+	s.oldLevel = meta.MinLevel
 	simulate(t, s, func(c *cluster) {
 		stop := c.work(c.workload(allModes))
 		for range 3 {

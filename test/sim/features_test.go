@@ -188,7 +188,7 @@ func (a actor) overwrite(keys func(day) []key) {
 	of, clause, chosen := a.somePartition()
 	d, c := a.table, &change{what: a.feature, writes: keys(of), erases: chosen}
 	d.c.view(func(st *meta.State) {
-		if t := st.TableByName(st.DatabaseByName(d.name).ID, d.name); t != nil && st.FeatureLevel() >= meta.ExemptionLevel {
+		if t := st.TableByName(st.DatabaseByName(d.name).ID, d.name); t != nil {
 			c.refills, c.spared = true, t.Props.StoragePolicy != ""
 		}
 	})

@@ -264,23 +264,13 @@ func retryWithLabel(s *squad) {
 	c.before(1, commitRequest, func(*op) {}).wait() // of the first try's draft; the ledger wants the rows once
 }
 
-// Loads share versions once the level has risen under them, and then take a small part of an entry and of an order.
+// Loads share versions, and take a small part of an entry and of an order.
 // The commit of a quiet table takes one fsync on the replicas, one on the leader and one on the followers.
 func TestWhatSmallCommitsCost(t *testing.T) {
 	effort.Needs(t, effort.Broad)
 	s := looping
-	s.oldLevel, s.feKeys = meta.DraftLevel-1, []string{"metadata_compare_interval_second=3600"}
+	s.feKeys = []string{"metadata_compare_interval_second=3600"}
 	simulate(t, s, func(c *cluster) {
-		few := c.squad(4)
-		if versions := few.flood(load{mode: ungroup}, 3); versions != 12 {
-			c.problem("12 loads took %d versions below the level of drafts", versions)
-		}
-		stop := c.keepLoading(load{mode: ungroup}, load{mode: ungroup}, load{mode: ungroup, stream: true}, load{mode: synced}, load{mode: ungroup, keys: []int64{1}})
-		time.Sleep(time.Second / 2)
-		c.finishUpgrade()
-		time.Sleep(2 * time.Second)
-		stop()
-
 		const clients, each = 32, 8
 		many := c.squad(clients)
 		many.flood(load{mode: ungroup}, 1)

@@ -166,14 +166,9 @@ func (p profiles) want(rows []string, more ...string) {
 
 func TestPartialUpdatesShareDrafts(t *testing.T) {
 	s := looping
-	s.oldLevel, s.beKeys = meta.PartialLevel-1, []string{"max_row_bytes=1048576"}
+	s.beKeys = []string{"max_row_bytes=1048576"}
 	simulate(t, s, func(c *cluster) {
 		s := c.squad(6)
-		early := s.createProfiles("early", "BIGINT", "")
-		if versions := s.flood(early.update("k=1 a=1"), 2); versions != 12 {
-			c.problem("12 partial updates took %d versions below their feature level", versions)
-		}
-		c.finishUpgrade()
 		for _, scenario := range []func(*squad){updateOneKey, missAKey, filterAKey, outgrowARow, followAsyncRows, besideAsyncRows} {
 			scenario(s)
 		}

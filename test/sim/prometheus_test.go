@@ -20,7 +20,6 @@ import (
 	"dorisgo/block"
 	"dorisgo/internal/retry"
 	"dorisgo/load/prometheus"
-	"dorisgo/meta"
 	"dorisgo/rpc/peer"
 	"dorisgo/value"
 )
@@ -277,15 +276,7 @@ func TestDroppedSeriesAreStoredAgain(t *testing.T) {
 
 // The frontend of a DELETE from series dies after the commit, and before it has notified the backends.
 func TestTheLeaderFinishesAnErasureOfSeries(t *testing.T) {
-	for name, oldLevel := range map[string]uint32{"in Apply": 0, "as a duty": meta.SeriesEpochLevel - 1} {
-		s := defaults
-		s.oldLevel = oldLevel
-		t.Run(name, func(t *testing.T) { dieDuringAnErasure(t, s) })
-	}
-}
-
-func dieDuringAnErasure(t *testing.T, s settings) {
-	simulate(t, s, func(c *cluster) {
+	simulate(t, defaults, func(c *cluster) {
 		sender := c.client()
 		storesLabels := func() bool {
 			_, before := c.table(prometheus.SeriesTable)

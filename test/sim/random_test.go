@@ -126,8 +126,8 @@ func randomSettings(seed uint64) settings {
 		rowStore:      rng.IntN(2) == 0,
 		oneCopy:       rng.IntN(4) == 0,
 	}
-	if rng.IntN(4) == 0 { // an upgrade to the newest level, from one of the last two releases
-		s.oldLevel = meta.FeatureLevel - 1 - uint32(seed%2)
+	if rng.IntN(4) == 0 { // an upgrade to the newest level, from the last release
+		s.oldLevel = meta.MinLevel
 	}
 	if rng.IntN(2) == 0 { // files, flushes and merges
 		s.beKeys = []string{"inline_rowset_max_bytes=300", "tablet_flush_rowsets=8", "compaction_min_files=3"}

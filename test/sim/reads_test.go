@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"dorisgo/meta"
 	"dorisgo/rpc/peer"
 )
 
@@ -65,21 +64,9 @@ func TestReadsOfAllWritesWaitForAReplay(t *testing.T) {
 	})
 }
 
-// Older nodes know neither the request of such a reader, nor the global value.
-func TestReadsOfAllWritesDuringAnUpgrade(t *testing.T) {
-	s := longGroups
-	s.oldLevel = meta.ReadAllLevel - 1
-	simulate(t, s, func(c *cluster) {
-		const global = "SET GLOBAL READ_OWN_WRITES = 'All'"
-		flushes := c.whenever(event{kind: request, name: peer.FlushService}, func(*op) { c.problem("a backend gets a request that is too new") })
-		c.open(to(c.be[0], 1))
-		c.mustReadEverywhere("at the old level", 1)
-		if err := c.client().exec(global); !strings.Contains(fmt.Sprint(err), "finish its upgrade") {
-			c.problem("%s: %v", global, err)
-		}
-		flushes.disarm()
-		c.finishUpgrade()
-		c.client().mustExec(global)
+func TestReadsOfAllWritesByTheGlobalValue(t *testing.T) {
+	simulate(t, longGroups, func(c *cluster) {
+		c.client().mustExec("SET GLOBAL READ_OWN_WRITES = 'All'")
 		l := c.client().mustSend(to(c.be[0], 2))
 		if id, err := c.client().read(2); id != l.id || err != nil {
 			c.problem("with the global value, a read finds load %d: %v", id, err)

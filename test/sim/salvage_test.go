@@ -304,23 +304,9 @@ func TestASalvageIncludesNewReplicas(t *testing.T) {
 	})
 }
 
-func TestASalvageOfSeveralReplicasWaitsForTheUpgrade(t *testing.T) {
-	s := withFiles(defaults)
-	s.oldLevel = 2
-	simulate(t, s, func(c *cluster) {
-		d := c.damagedTablet("t", "DUPLICATE")
-		d.must(d.salvage(false))
-		d.wantRefusal(d.salvage(true), "finish its upgrade")
-		c.finishUpgrade()
-		d.must(d.salvage(true))
-		d.wantRows(6)
-	})
-}
-
-// A single replica gets no mark, so release 0.3.0 can still read its record.
-func TestASalvageOfOneReplicaNeedsNoUpgrade(t *testing.T) {
+func TestASalvageOfOneReplica(t *testing.T) {
 	s := withFiles(oneCopy)
-	s.oldLevel, s.replicas = 2, 1
+	s.replicas = 1
 	simulate(t, s, func(c *cluster) {
 		d := c.damagedTablet("t", "DUPLICATE")
 		d.must(d.salvage(true))

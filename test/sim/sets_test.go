@@ -10,10 +10,8 @@ import (
 
 // defineSets adds a BITMAP and an HLL, to which each write adds the id of its change.
 func defineSets(d *drawnTable, _ *rand.Rand) {
-	if d.c.oldLevel == 0 { // the table is created before an upgrade ends
-		d.hasSets = true
-		d.values += ", ids BITMAP BITMAP_UNION, sketch HLL HLL_UNION"
-	}
+	d.hasSets = true
+	d.values += ", ids BITMAP BITMAP_UNION, sketch HLL HLL_UNION"
 }
 
 // sqlCall is a value that tuple does not quote.

@@ -30,26 +30,20 @@ func (cl *client) warmUp(m mode) {
 	}
 }
 
-// A loop of small loads takes one entry of the log for each, and three below feature level 3.
+// A loop of small loads takes one entry of the log for each.
 func TestASmallLoadTakesOneEntry(t *testing.T) {
-	s := looping
-	s.oldLevel = 2
-	simulate(t, s, func(c *cluster) {
-		for _, perLoad := range []uint64{3, 1} {
-			for _, m := range []mode{synced, ungroup} {
-				cl, raft := c.client(), c.leader().frontend().Raft
-				cl.warmUp(m)
-				const loads, others = 30, 5 // heartbeats, ticks and releases
-				before := raft.LastIndex()
-				for range loads {
-					cl.mustSend(&load{mode: m})
-				}
-				if got := raft.LastIndex() - before; got < loads*perLoad || got > loads*perLoad+others {
-					c.problem("%d loads in %s took %d entries, want %d for each", loads, m, got, perLoad)
-				}
+	simulate(t, looping, func(c *cluster) {
+		for _, m := range []mode{synced, ungroup} {
+			cl, raft := c.client(), c.leader().frontend().Raft
+			cl.warmUp(m)
+			const loads, others = 30, 5 // heartbeats, ticks and releases
+			before := raft.LastIndex()
+			for range loads {
+				cl.mustSend(&load{mode: m})
 			}
-			c.finishUpgrade()
-			time.Sleep(3 * time.Second) // the backends hear of the level
+			if got := raft.LastIndex() - before; got < loads || got > loads+others {
+				c.problem("%d loads in %s took %d entries, want one for each", loads, m, got)
+			}
 		}
 	})
 }

@@ -115,9 +115,7 @@ func (c *cluster) workload(modes []mode) []step {
 		}
 		steps = append(steps, readAll, writeAndReadAll)
 	}
-	if c.oldLevel == 0 || c.oldLevel >= 3 { // Routine Load needs level 3
-		k := c.feed(4, "")
-		steps = append(steps, func(_ context.Context, _ *client, rng *rand.Rand) { k.produce(rng.Int32N(4), oneOf(rng, 1, 1, 3, 40)) })
-	}
+	k := c.feed(4, "")
+	steps = append(steps, func(_ context.Context, _ *client, rng *rand.Rand) { k.produce(rng.Int32N(4), oneOf(rng, 1, 1, 3, 40)) })
 	return steps
 }

@@ -56,7 +56,7 @@ func loseZone(c *cluster, rng *rand.Rand) {
 // checkSpread wants the metadata to have each node's zone, and each tablet to be in as many zones as it can be.
 func (c *cluster) checkSpread(report reporter) {
 	c.view(func(st *meta.State) {
-		if c.zones == "" || st.FeatureLevel() < meta.SiteLevel {
+		if c.zones == "" {
 			return
 		}
 		all := map[string]bool{}
@@ -116,10 +116,10 @@ func (c *cluster) shows(statement, column, want string) {
 // Six backends in three zones. The steps share a cluster, whose start and checks cost most.
 func TestZones(t *testing.T) {
 	s := defaults
-	s.zones, s.oldLevel, s.buckets, s.interval = "aabbcc", meta.SiteLevel-1, 1, "100"
+	s.zones, s.buckets, s.interval = "aabbcc", 1, "100"
 	s.feKeys = []string{"tablet_repair_delay_factor_second=3"}
 	simulate(t, s, func(c *cluster) {
-		c.upgradeToZones()
+		c.rezone()
 		c.joinInEveryOrder()
 		c.failZone()
 		c.heal()
@@ -134,13 +134,13 @@ func TestZones(t *testing.T) {
 	})
 }
 
-// upgradeToZones raises the feature level of a cluster whose tables were placed without zones.
-func (c *cluster) upgradeToZones() {
+// rezone gives the backends other zones, in which some tablets have two replicas until balancing is allowed again.
+func (c *cluster) rezone() {
 	admin := c.clientOf(c.leader())
 	admin.mustSend(&load{mode: synced})
-	c.shows("SHOW BACKENDS", "Zone", "")
 	admin.mustExec(`ADMIN SET FRONTEND CONFIG ("disable_balance" = "true")`)
-	c.finishUpgrade()
+	c.restartInZones("abacbc")
+	c.until(time.Minute, "all nodes are up", c.up)
 	time.Sleep(4 * time.Second)
 	c.shows("SHOW BACKENDS", "Zone", "a")
 	c.shows("SHOW FRONTENDS", "Zone", "a")
@@ -152,18 +152,23 @@ func (c *cluster) upgradeToZones() {
 	c.shows(showNotices, "Notice", "")
 }
 
+// restartInZones takes a letter for each backend.
+func (c *cluster) restartInZones(order string) {
+	for i, n := range c.be {
+		if zone := zoneOf(order, i); zone != n.zone {
+			n.kill()
+			n.zone = zone
+			n.start()
+		}
+	}
+}
+
 // joinInEveryOrder restarts backends with other zones, as if they had joined in each order but for the zones' names.
 // The old tables follow, and a new one is spread at once.
 func (c *cluster) joinInEveryOrder() {
 	admin := c.client()
 	for order := range strings.FieldsSeq("aabbcc aabcbc aabccb abaccb abacbc ababcc abbacc abbcac abbcca abcbca abcbac abcabc abcacb abccab abccba") {
-		for i, n := range c.be {
-			if zone := zoneOf(order, i); zone != n.zone {
-				n.kill()
-				n.zone = zone
-				n.start()
-			}
-		}
+		c.restartInZones(order)
 		c.awaitSpread()
 		admin.mustExec(createSpare + c.tableProperties() + ")")
 		c.checkSpread(c.problem)

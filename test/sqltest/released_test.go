@@ -39,6 +39,8 @@ var optional = map[string]string{
 	"dorisgo.bepb.LoadItem.first_auto_id": "no table has a fence below meta.FenceLevel",
 	"dorisgo.bepb.LoadItem.deletes":       "sent from meta.TxnDeleteLevel on",
 	"dorisgo.bepb.Overwrite.read":         "sent from meta.OverwriteReadLevel on",
+	"regexp_replace":                      "the engine has its own, and no frontend at the floor sends a replacement that it refuses",
+	"valid_replacement":                   "only the macro regexp_replace called it",
 }
 
 // vocabulary is what a backend of this build can be sent: a name on each line, and after a space
