@@ -89,7 +89,8 @@ func (n *Node) findFailures() func(context.Context) error {
 			if slices.Contains(erased, f.PartitionID) {
 				continue
 			}
-			if f.Work != storage.Publishing || time.Since(f.Since) >= publishGrace {
+			// The leader does not repeat an order that a repair has overtaken, so no success would end its failure.
+			if f.Work != storage.Publishing || f.Last.Sub(f.Since) >= publishGrace {
 				add(&fepb.Failure{Kind: failureKinds[f.Work], PartitionId: f.PartitionID, Reason: f.Err.Error()})
 			}
 		}

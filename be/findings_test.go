@@ -63,9 +63,13 @@ func TestFailuresReachTheLeader(t *testing.T) {
 			}
 		}
 		order(9)
+		want("an order that is not repeated, as when a repair has overtaken it")
+		order(9)
 		want("a version after a gap", fepb.Failure_PUBLISH)
 		order(2)
 		want("published")
+		order(9)
+		time.Sleep(publishGrace)
 		order(9)
 		time.Sleep(2 * time.Minute)
 		want("not ordered any more")

@@ -26,10 +26,9 @@ type Failure struct {
 	Work Work
 	// TabletID is 0 for a publish.
 	PartitionID, TabletID int64
-	// Since is when the first of the attempts in a row failed; Err is from the last one.
-	Since time.Time
-	Err   error
-	last  time.Time
+	// Since and Last are when the first and the last of the attempts in a row failed; Err is from the last one.
+	Since, Last time.Time
+	Err         error
 }
 
 // publishFailureTTL is how long a failed publish is remembered. The leader repeats its order every
@@ -67,7 +66,7 @@ func (f *failures) note(ctx context.Context, k failureKey, err error) {
 		f.all = map[failureKey]Failure{}
 	}
 	now := time.Now()
-	f.all[k] = Failure{k.work, k.partitionID, k.tabletID, cmp.Or(f.all[k].Since, now), err, now}
+	f.all[k] = Failure{k.work, k.partitionID, k.tabletID, cmp.Or(f.all[k].Since, now), now, err}
 }
 
 // NotePublish records how an order ended for a partition. Publish cannot: a repeated order
@@ -82,9 +81,9 @@ func (e *Engine) Failures() []Failure {
 	f.mu.Lock()
 	maps.DeleteFunc(f.all, func(_ failureKey, x Failure) bool {
 		if x.Work == Publishing {
-			return time.Since(x.last) > publishFailureTTL
+			return time.Since(x.Last) > publishFailureTTL
 		}
-		return e.tablets.get(x.TabletID) == nil || x.Work == Cooling && time.Since(x.last) > coolingFailureTTL
+		return e.tablets.get(x.TabletID) == nil || x.Work == Cooling && time.Since(x.Last) > coolingFailureTTL
 	})
 	list := slices.Collect(maps.Values(f.all))
 	f.mu.Unlock()
