@@ -170,6 +170,9 @@ func openTokens(cfg Config) (*trust.Tokens, error) {
 		}
 	}
 	tokens, err := trust.OpenTokens(token, path, cfg.Logger)
+	if err != nil && token == "" {
+		return nil, fmt.Errorf("%w. Put that file back, or start with a new token and new certificates: rm %s", err, path)
+	}
 	if err == nil && !tcp.IsLoopback(cfg.Host) {
 		err = tokens.CheckSecret()
 	}
