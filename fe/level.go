@@ -24,7 +24,8 @@ type levels struct {
 // Lead works until the term ends or the cluster uses all that this build knows.
 func (l *levels) Lead(ctx context.Context, _ uint64) {
 	since, why := time.Now(), ""
-	for ; ctx.Err() == nil; retry.Sleep(ctx, 10*time.Second) {
+	poll := min(max(l.after, time.Second), 10*time.Second)
+	for ; ctx.Err() == nil; retry.Sleep(ctx, poll) {
 		var next uint32
 		var blocked error
 		l.node.View(func(st *meta.State) {
