@@ -29,6 +29,8 @@ type Env struct {
 	FoundRows bool
 	// FirstID is the first automatic id in the rows of an INSERT, 0 for none. Explicit ones are lower.
 	FirstID int64
+	// Contested fails an INSERT with ErrContested where it would add a row with an explicit id.
+	Contested bool
 	// AwaitIDs, if set, is autoid.Filler.Await.
 	AwaitIDs func(ctx context.Context, t *meta.Table, lowest, highest int64) error
 }

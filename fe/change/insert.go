@@ -24,6 +24,9 @@ const (
 	Assign                     // ON DUPLICATE KEY UPDATE
 )
 
+// ErrContested says that an INSERT must wait for the rows that are under way with automatic ids, and then run again.
+var ErrContested = doriserr.New(doriserr.Conflict, "AUTO_INCREMENT may have given a row's id to another write")
+
 // insertion is an INSERT that looks at the rows of its keys.
 type insertion struct {
 	*target
@@ -103,6 +106,8 @@ func (in *insertion) compute(ctx context.Context, o *outcome) error {
 		for _, p := range round {
 			old, counts := present[p.key], &o.counts[p.key]
 			switch {
+			case !old.exists() && in.Contested && in.automaticID(p.row) == 0:
+				return ErrContested
 			case !old.exists():
 				present[p.key] = in.live(p.appendTo(o.wrote))
 				counts.add(Counts{Affected: 1, FirstID: in.automaticID(p.row)})

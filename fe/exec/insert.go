@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/fe/change"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
@@ -214,7 +215,7 @@ func (in *inserter) store(ctx context.Context, p *insertPlan, st *statement, fro
 		return 0, err
 	}
 	on, looks := in.onDuplicate(p, st)
-	res.FirstID, w.ok.InsertID, err = in.fillAutoIncrement(ctx, p.table, rows, looks && keepsStored(p.table, on))
+	res.FirstID, w.ok.InsertID, err = in.fillAutoIncrement(ctx, p.table, rows, looks && on == change.Refuse)
 	if err != nil {
 		return 0, err
 	}

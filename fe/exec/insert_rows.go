@@ -115,7 +115,7 @@ func (in *inserter) warnOfLosses(res *insert.Result) {
 }
 
 // fillAutoIncrement fills the AUTO_INCREMENT column of rows, and returns the first id that it gave out. If the rows
-// brought all their ids, first is 0 and given is the id of the last row, which MySQL reports then. checked says that the INSERT stores only new keys.
+// brought all their ids, first is 0 and given is the id of the last row, which MySQL reports then. checked says that a duplicate key fails the INSERT.
 func (in *inserter) fillAutoIncrement(ctx context.Context, t *meta.Table, rows *block.Block, checked bool) (first int64, given uint64, err error) {
 	at := t.AutoColumn()
 	if at < 0 || rows.Rows() == 0 {

@@ -2,7 +2,9 @@ package exec
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -47,11 +49,6 @@ func (in *inserter) onDuplicate(p *insertPlan, st *statement) (_ change.OnDuplic
 	return change.Refuse, p.table.Props.RefuseDuplicates && len(p.target.Kept()) == 0 && !in.getsNewKeys(p)
 }
 
-// keepsStored reports whether an INSERT that looks for its keys must neither replace a row, nor be replaced by one with an automatic id.
-func keepsStored(t *meta.Table, on change.OnDuplicate) bool {
-	return on == change.Refuse || on == change.Ignore && t.Props.RefuseDuplicates
-}
-
 // getsNewKeys reports whether every row gets an automatic key and is stored right away, so that no other row can have that key.
 func (in *inserter) getsNewKeys(p *insertPlan) bool {
 	auto := p.table.AutoColumn()
@@ -74,15 +71,19 @@ func (in *inserter) upsert(ctx context.Context, p *insertPlan, st *statement, on
 	defer end()
 	env := in.steps.changeEnv()
 	env.FirstID = res.FirstID
-	var step *change.Step
-	err := in.translator.withRoom(ctx, st.text, func() (err error) {
-		step, err = change.NewInsert(env, p.db, p.table, rows, on, st.assign)
+	var n change.Counts
+	err := in.beforeAutomaticRows(ctx, p.table, on, rows, res.FirstID, func(contested bool) error {
+		env.Contested = contested
+		var step *change.Step
+		err := in.translator.withRoom(ctx, st.text, func() (err error) {
+			step, err = change.NewInsert(env, p.db, p.table, rows, on, st.assign)
+			return err
+		})
+		if err == nil {
+			n, err = in.steps.runStep(ctx, p.table, step, p.header.Label, logOf(p.table, st.token))
+		}
 		return err
 	})
-	if err != nil {
-		return 0, err
-	}
-	n, err := in.steps.runStep(ctx, p.table, step, p.header.Label, logOf(p.table, st.token))
 	if err == nil {
 		err = w.setFirstID(n.FirstID)
 	}
@@ -99,6 +100,32 @@ func (in *inserter) upsert(ctx context.Context, p *insertPlan, st *statement, on
 		info = fmt.Sprintf("Records: %d  Duplicates: %d  Warnings: %d", records, duplicates, warnings)
 	}
 	return int64(n.Affected), w.OK(uint64(n.Affected), uint64(warnings), info)
+}
+
+// beforeAutomaticRows runs an upsert so that no row which is under way with an automatic id can replace a row that it adds.
+// Upserts often name rows that were just inserted, so unlike a plain INSERT it waits only once it has found an id to be free.
+func (in *inserter) beforeAutomaticRows(ctx context.Context, t *meta.Table, on change.OnDuplicate, rows *block.Block, firstID int64, run func(contested bool) error) error {
+	at := t.AutoColumn()
+	if on == change.Refuse || !t.Props.RefuseDuplicates || at < 0 || !t.Columns[at].Key {
+		return run(false)
+	}
+	lowest, highest := int64(math.MaxInt64), int64(-1)
+	for row := range rows.Rows() {
+		if id := rows.Col(at).Int64(row); firstID == 0 || id < firstID {
+			lowest, highest = min(lowest, id), max(highest, id)
+		}
+	}
+	contested, err := in.srv.IDs.Contested(ctx, t, lowest, highest)
+	if err != nil {
+		return err
+	}
+	if err := run(contested); !errors.Is(err, change.ErrContested) {
+		return err
+	}
+	if err := in.srv.IDs.Await(ctx, t, lowest, highest); err != nil {
+		return err
+	}
+	return run(false)
 }
 
 // checkUniqueIndexes warns that an upsert ignores UNIQUE indexes, in which MySQL would look for duplicates too. It refuses an upsert

@@ -86,6 +86,17 @@ func (f *Filler) Await(ctx context.Context, t *meta.Table, lowest, highest int64
 	return err
 }
 
+// Contested reports whether Await would have to wait.
+func (f *Filler) Contested(ctx context.Context, t *meta.Table, lowest, highest int64) (bool, error) {
+	if lowest > highest {
+		return false, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
+	defer cancel()
+	reply, err := f.ask(ctx, &fepb.TakeIDsRequest{TableId: t.ID, Above: highest, Lowest: lowest, Checked: true})
+	return reply.GetContested(), err
+}
+
 // Last is the highest id of a table that may be in use. It gives out none. Without an answer
 // from the leader it is the end of the range that t has reserved.
 func (f *Filler) Last(ctx context.Context, t *meta.Table) int64 {
@@ -99,19 +110,24 @@ func (f *Filler) Last(ctx context.Context, t *meta.Table) int64 {
 func (f *Filler) take(ctx context.Context, r *fepb.TakeIDsRequest) (last int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
 	defer cancel()
-	reply, err := f.Take(ctx, r)
+	reply, err := f.ask(ctx, r)
 	for err == nil && reply.Contested {
 		if slept := retry.Sleep(ctx, 50*time.Millisecond); !slept {
 			return 0, doriserr.New(doriserr.Timeout, "timeout: AUTO_INCREMENT may have given ids from %d to %d to a load that has not ended: leave the ids out, or try again later", r.Lowest, r.Above)
 		}
-		reply, err = f.Take(ctx, r)
-	}
-	if doriserr.Is(err, doriserr.Unknown) { // the fate of the ids, not that of the rows
-		return 0, doriserr.New(doriserr.Timeout, "timeout: no frontend gave out AUTO_INCREMENT ids, and the rows were not stored: %s", err.Error())
+		reply, err = f.ask(ctx, r)
 	}
 	if err != nil {
 		return 0, err
 	}
 	f.passed.Store(r.TableId, reply.Last)
 	return reply.Last, nil
+}
+
+func (f *Filler) ask(ctx context.Context, r *fepb.TakeIDsRequest) (*fepb.TakeIDsReply, error) {
+	reply, err := f.Take(ctx, r)
+	if doriserr.Is(err, doriserr.Unknown) { // the fate of the ids, not that of the rows
+		return nil, doriserr.New(doriserr.Timeout, "timeout: no frontend gave out AUTO_INCREMENT ids, and the rows were not stored: %s", err.Error())
+	}
+	return reply, err
 }

@@ -42,6 +42,7 @@ func TestAStalledWriteKeepsNoIDThatWasTaken(t *testing.T) {
 			{"an INSERT in a sync group", "100", insert("sync_mode", plain), true, "INSERT"},
 			{"an async INSERT", "100", insert("async_mode", plain), true, "INSERT"},
 			{"an INSERT before an INSERT IGNORE", "auto", insert("off_mode", plain), true, "INSERT IGNORE"},
+			{"an INSERT before a REPLACE", "100", insert("async_mode", plain), true, "REPLACE"},
 			{"an upsert", "auto", insert("off_mode", "REPLACE INTO d.%s (v) VALUES (1)"), false, "INSERT"},
 			{"a load", "auto", stream("off_mode"), false, "INSERT"},
 			{"an async load", "100", stream("async_mode"), false, "INSERT"},
