@@ -28,6 +28,7 @@ import (
 //   - an overwrite has no rows for a period that the history of a view has;
 //   - a SUM column is widened without a rewrite, and one of FLOAT may become DOUBLE;
 //   - a table remembers the chunks of files that it got;
+//   - a table has a fence for automatic ids;
 //   - an account remembers the logins to the web page that have ended;
 //   - a transaction may have DELETEs by predicate, in the same version as its rows;
 //   - a commit may have derived tokens, and a label outlives its transaction;
