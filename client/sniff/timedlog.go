@@ -124,7 +124,8 @@ func (l *timedLog) columns() []streamload.Column {
 
 // walk gives a line without a time, such as one of a stack trace, the time and the level of the line before.
 func (l *timedLog) walk(r io.Reader, visit func(line int, values []item) bool) error {
-	at, level, fields := l.start, l.level, l.rows.fields
+	at, level := l.start, l.level
+	fields := l.rows.fields
 	return l.read(r, l.heads, func(r *record) bool {
 		if r.line <= l.heads || r.raw == "" {
 			return true

@@ -85,7 +85,8 @@ func (p *Page) sql(w http.ResponseWriter, r *http.Request, user string) error {
 
 // run runs the statements until one fails.
 func (q script) run(session *mysql.Local) (outcomes []outcome) {
-	size, skipped, failedAt := 0, 0, -1
+	var size, skipped int
+	failedAt := -1
 	for stmt, offset := range session.Statements(q.SQL) {
 		if failedAt >= 0 {
 			skipped++
