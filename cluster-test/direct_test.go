@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"math/rand/v2"
 	"net/http"
@@ -15,6 +16,9 @@ import (
 
 // retryLevel is the feature level from which a repeated direct write is recognized.
 const retryLevel = 8
+
+// errFalseSuccess is a status at which a sender drops its rows, with a body that does not say that they are stored.
+var errFalseSuccess = errors.New("a good row got a success that is none")
 
 // directProtocol writes one row with an id into the database direct. ids selects them.
 type directProtocol struct {
@@ -69,7 +73,11 @@ func (w *workload) loadDirect(ctx context.Context, c *cluster, p directProtocol,
 				entries = append(entries, e)
 				body = append(body, p.body(id, time.Now().Truncate(time.Microsecond).Add(time.Nanosecond))...)
 			}
-			if err = p.post(ctx, client, body); err == nil && r.IntN(5) == 0 {
+			err = p.post(ctx, client, body)
+			if errors.Is(err, errFalseSuccess) {
+				w.report(fmt.Sprintf("%s, id %d: %s", p.path, id, err))
+			}
+			if err == nil && r.IntN(5) == 0 {
 				err = errors.New("the answer is lost")
 			}
 		}
@@ -95,10 +103,14 @@ func (p directProtocol) post(ctx context.Context, client *http.Client, body []by
 		return err
 	}
 	defer answer.Body.Close()
-	if answer.StatusCode/100 != 2 {
-		return errors.New(answer.Status)
+	text, err := io.ReadAll(answer.Body)
+	if err == nil && answer.StatusCode/100 != 2 {
+		err = errors.New(answer.Status)
 	}
-	return nil
+	if err == nil && answer.StatusCode != http.StatusNoContent && string(bytes.TrimSpace(text)) != "{}" && !bytes.Contains(text, []byte(`"errors":false`)) {
+		err = fmt.Errorf("%w: %s %q", errFalseSuccess, answer.Status, text)
+	}
+	return err
 }
 
 // checkDirect is an error unless each acknowledged row of a direct write is there once.

@@ -16,6 +16,8 @@ type entry struct {
 	first int64
 	rows  int
 	acked bool
+	// ackedAt says where in the nodes' logs to look for a row that is missing.
+	ackedAt time.Time
 	// refused: the client has heard that none of its rows are stored.
 	refused bool
 	// err is why it was not acknowledged.
@@ -85,6 +87,7 @@ func (l *ledger) done(e *entry, took time.Duration, err error) {
 	c.acked++
 	e.acked = true
 	now := time.Now()
+	e.ackedAt = now
 	if gap := now.Sub(c.last); !c.last.IsZero() && gap > c.gap {
 		c.gap, c.gapEnd = gap, now
 	}
@@ -178,7 +181,7 @@ func (l *ledger) check(found []int64) (wrong, missing []string) {
 			double = double || n > 1
 			have += n
 		}
-		state := "acknowledged"
+		state := "acknowledged at " + e.ackedAt.UTC().Format(clock)
 		if e.refused {
 			state = "refused (" + e.err + ")"
 		} else if !e.acked {

@@ -49,6 +49,8 @@ func (f *Front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		case <-f.opened:
 			f.next.ServeHTTP(w, r)
 		case <-r.Context().Done():
+			// Without a status, the server would answer 200, and a sender would take its rows for stored.
+			http.Error(w, "this node has not begun to serve: send the request again", http.StatusServiceUnavailable)
 		}
 		return
 	}
