@@ -55,7 +55,7 @@ func TestOthersWait(t *testing.T) {
 			t.Error("a request did not wait")
 		}
 		cancel()
-		if code := <-answers; code != 200 { // a recorder's, when nothing was written
+		if code := <-answers; code != 503 { // after 200, a sender would drop its rows
 			t.Errorf("who gave up got %d", code)
 		}
 		f.Open(http.NotFoundHandler())
