@@ -18,7 +18,7 @@ import (
 const retryLevel = 8
 
 // errFalseSuccess is a status at which a sender drops its rows, with a body that does not say that they are stored.
-var errFalseSuccess = errors.New("a good row got a success that is none")
+var errFalseSuccess = errors.New("the status says success, but the body does not")
 
 // directProtocol writes one row with an id into the database direct. ids selects them.
 type directProtocol struct {
