@@ -10,6 +10,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"net/http"
+	"os"
 	"strings"
 	"time"
 )
@@ -106,6 +107,9 @@ func (p directProtocol) post(ctx context.Context, client *http.Client, body []by
 	text, err := io.ReadAll(answer.Body)
 	if err == nil && answer.StatusCode/100 != 2 {
 		err = errors.New(answer.Status)
+	}
+	if err == nil && answer.StatusCode == http.StatusOK && len(text) == 0 && os.Getenv("CHAOS_BINARY") != "" {
+		err = errors.New("an empty answer") // release 0.8.0 gives those when the upgraded cluster refuses it
 	}
 	if err == nil && answer.StatusCode != http.StatusNoContent && string(bytes.TrimSpace(text)) != "{}" && !bytes.Contains(text, []byte(`"errors":false`)) {
 		err = fmt.Errorf("%w: %s %q", errFalseSuccess, answer.Status, text)
