@@ -211,7 +211,7 @@ type CommitTxn struct {
 	Draft *txn.Draft
 	// Partial is that of txn.Commit.
 	Partial bool
-	// LogsFull says that the publish logs have twice the memory that the leader allows them. It needs FullLogsLevel.
+	// LogsFull says that the publish logs exceed by half the memory that the leader allows them. It needs FullLogsLevel.
 	LogsFull bool
 	// Deletions are the commit's predicates, from RetryLevel on.
 	Deletions []Deletion

@@ -107,7 +107,7 @@ func (m *Manager) Commit(ctx context.Context, c *meta.CommitTxn, wait time.Durat
 		retry.Sleep(ctx, wait) // if ctx has ended, the proposal finds out
 	}
 	m.cfg.Node.View(func(s *meta.State) {
-		c.LogsFull = m.cfg.Memory > 0 && s.PublishLogBytes() > m.cfg.Memory && s.FeatureLevel() >= meta.FullLogsLevel
+		c.LogsFull = m.cfg.Memory > 0 && s.PublishLogBytes() > m.cfg.Memory/4*3 && s.FeatureLevel() >= meta.FullLogsLevel
 	})
 	if c.Draft != nil {
 		m.clock.wanted.Store(true)
