@@ -84,7 +84,8 @@ func (b *batch) run() {
 	if b.log != nil {
 		b.log.Seal()
 	}
-	b.mergeRepeats()
+	b.blk = b.mergeRepeats(&b.tokens, b.blk)
+	b.rows = int64(b.blk.Rows())
 	if ended := b.draft != nil && b.commitDraft(); ended {
 		return
 	}

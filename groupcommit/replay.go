@@ -298,6 +298,7 @@ func (p *parked) attempt(written func()) (err error) {
 	if err != nil {
 		return err
 	}
+	rows = p.mergeRepeats(&tokens, rows)
 	for owner := p.owner; ; {
 		owner.Claim = tokens.claim()
 		out, n, err := p.commit(owner, rows, written)

@@ -92,26 +92,25 @@ func (k *tokens) without(total int, cut func(tokenLoad) (_ bool, spared []int32)
 	return next, keep
 }
 
-// mergeRepeats keeps only the first of a sealed group's parts with one token, as a replay of its WAL would.
-func (b *batch) mergeRepeats() {
-	if len(b.tokens.loads) < 2 {
-		return
+// mergeRepeats keeps only one of a group's tries of each derived token: the first of those that have the most rows. It returns what is left of blk.
+func (g *group) mergeRepeats(k *tokens, blk *block.Block) *block.Block {
+	if len(k.loads) < 2 {
+		return blk
 	}
-	seen := make(map[txn.Token]bool, len(b.tokens.loads))
-	isRepeat := func(t txn.Token) bool {
-		known := seen[t]
-		seen[t] = true
-		return known && t.Derived
+	best := make(map[txn.Token]tokenLoad, len(k.loads))
+	for _, l := range k.loads {
+		if other, known := best[l.token.Request()]; !known || l.token.Sum < other.token.Sum {
+			best[l.token.Request()] = l
+		}
 	}
-	if !slices.ContainsFunc(b.tokens.loads, func(l tokenLoad) bool { return isRepeat(l.token) }) {
-		return
+	isRepeat := func(l tokenLoad) bool { return l.token.Derived && l != best[l.token.Request()] }
+	if !slices.ContainsFunc(k.loads, isRepeat) {
+		return blk
 	}
-	clear(seen)
-	next, keep := b.tokens.without(int(b.rows), func(l tokenLoad) (bool, []int32) { return isRepeat(l.token), nil })
-	b.t.m.counters.LeftOut.Add(int64(len(b.tokens.loads) - len(next.loads)))
-	b.tokens = next
-	b.blk = b.blk.Gather(keep)
-	b.rows = int64(len(keep))
+	next, keep := k.without(blk.Rows(), func(l tokenLoad) (bool, []int32) { return isRepeat(l), nil })
+	g.t.m.counters.LeftOut.Add(int64(len(k.loads) - len(next.loads)))
+	*k = next
+	return blk.Gather(keep)
 }
 
 // claim is what the commit says, nil if no load had a token.

@@ -219,6 +219,31 @@ func TestARetryWhileTheFirstBackendIsAway(t *testing.T) {
 	})
 }
 
+// TestTriesInOneGroup has rows expire between the tries of a request, which may arrive in any order.
+func TestTriesInOneGroup(t *testing.T) {
+	for _, expired := range [][]int{{0, 0}, {0, 1}, {1, 0}, {2, 0, 1, 0}} {
+		for _, crash := range []bool{false, true} {
+			bubble(t, func(t *testing.T) {
+				f, a, tb := newFSM(t), newHost("a"), testTable(1)
+				n := a.start(t, f, nil)
+				for _, old := range expired {
+					l := newLoad(tb, true, int64(old), 3-old)
+					l.Parts = []Part{{Token: txn.DerivedToken(7, 1<<20, old), Rows: l.Rows}}
+					n.mustAdd(l)
+				}
+				n.mustAdd(newLoad(tb, true, 3, 1))
+				if crash {
+					a.crash()
+					n = a.start(t, f, nil)
+				}
+				defer n.end()
+				time.Sleep(time.Minute)
+				wantRows(t, f, 1, 0, 1, 2, 3)
+			})
+		}
+	}
+}
+
 // TestTheAnswersOfRepeats has two backends commit copies of a load, in that order.
 func TestTheAnswersOfRepeats(t *testing.T) {
 	for _, c := range []struct {

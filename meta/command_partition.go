@@ -187,6 +187,7 @@ func (c *RecoverPartition) apply(s *State) (Result, error) {
 		s.eraseCopies(d)
 		s.closePeriods(next)
 		s.putTable(next)
+		s.book.NoteRecovery(t.ID, d.Until, joinedSpans(&p))
 		return Result{ID: p.ID}, nil
 	}
 	return Result{}, doriserr.New(doriserr.Analysis, "No partition named '%s' of table %s is in the recycle bin: see SHOW CATALOG RECYCLE BIN", c.Name, t.Name)

@@ -85,16 +85,22 @@ func (s *State) noteRemoval(t *Table, r *txn.Removal, parts []*Partition, expire
 	if !t.Partitioned() || !expired && slices.ContainsFunc(t.Partitioning.Columns, func(i int) bool { return t.Columns[i].Varies() }) {
 		parts = nil
 	}
+	r.Spans = joinedSpans(parts...)
+	s.book.NoteRemoval(t.ID, r)
+}
+
+// joinedSpans has the keys of some partitions, with one span for each run of neighbours.
+func joinedSpans(parts ...*Partition) (spans []txn.Span) {
 	for _, p := range parts {
 		for span := range p.Spans {
-			if last := len(r.Spans) - 1; last >= 0 && string(r.Spans[last].To) == span.From {
-				r.Spans[last].To = []byte(span.To)
+			if last := len(spans) - 1; last >= 0 && string(spans[last].To) == span.From {
+				spans[last].To = []byte(span.To)
 			} else {
-				r.Spans = append(r.Spans, txn.Span{From: []byte(span.From), To: []byte(span.To)})
+				spans = append(spans, txn.Span{From: []byte(span.From), To: []byte(span.To)})
 			}
 		}
 	}
-	s.book.NoteRemoval(t.ID, r)
+	return spans
 }
 
 // TokenHeldBy are the commits that have a token's key in a table, oldest first.

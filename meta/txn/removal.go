@@ -84,6 +84,39 @@ func (b *Book) NoteRemoval(tableID int64, r *Removal) {
 	}
 }
 
+// NoteRecovery takes spans out of the removal of the DROP PARTITION that began an epoch. The partition has all the rows
+// that this removal was about, since the transactions of earlier epochs commit into it even in the recycle bin.
+func (b *Book) NoteRecovery(tableID int64, epoch uint64, back []Span) {
+	all := b.held[removedRows].of[tableID].all()
+	i := slices.IndexFunc(all, func(c numbered) bool { return c.Removal.Epoch == epoch })
+	if i < 0 || len(all[i].Removal.Spans) == 0 {
+		return
+	}
+	r := *all[i].Removal
+	for _, cut := range back {
+		r.Spans = cut.outOf(r.Spans)
+	}
+	if len(r.Spans) == 0 {
+		r.Spans = []Span{{}} // it matches nothing, but later stamps must still exceed its own
+	}
+	all[i].Held = new(*all[i].Held)
+	all[i].Removal = &r
+}
+
+// outOf is what remains of some spans without cut.
+func (cut Span) outOf(spans []Span) (rest []Span) {
+	for _, s := range spans {
+		from, to := string(s.From), string(s.To)
+		if end := min(to, string(cut.From)); from < end {
+			rest = append(rest, Span{s.From, []byte(end)})
+		}
+		if start := max(from, string(cut.To)); start < to {
+			rest = append(rest, Span{[]byte(start), s.To})
+		}
+	}
+	return rest
+}
+
 // needs reports whether a removal follows a commit that has derived tokens, or would follow one of some undecided transactions.
 func (b *Book) needs(tableID int64, r *Removal, open []*Txn) bool {
 	return slices.ContainsFunc(open, func(t *Txn) bool { return r.Epoch > t.TableEpoch }) ||

@@ -34,6 +34,14 @@ func DerivedToken(high, low uint64, expired int) Token {
 	return Token{Key: max(high+uint64(expired>>expiredBits), 1), Sum: uint32(low)&^mask | uint32(expired&mask), Derived: true}
 }
 
+// Request is what all tries of a request have in common: a derived token without its count of expired rows.
+func (t Token) Request() Token {
+	if t.Derived {
+		t.Sum = t.Sum >> expiredBits << expiredBits
+	}
+	return t
+}
+
 // TokenKey is the Key of a text and a number. It is never 0.
 func TokenKey(text string, number int64) uint64 {
 	var buf [MaxTokenText + 8]byte
