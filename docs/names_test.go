@@ -91,27 +91,34 @@ func TestWalkThroughsFollowTheCode(t *testing.T) {
 	}
 }
 
+// glossary returns the rows that define terms, for users and for developers. Each has its term as a submatch.
+func glossary(t *testing.T) [][]string {
+	t.Helper()
+	internals, _, _ := strings.Cut(read(t, "internals/glossary.md"), "\n## The manual's terms in the code")
+	return regexp.MustCompile(`(?m)^\| (.*?) \|`).FindAllStringSubmatch(read(t, "glossary.md")+internals, -1)
+}
+
 func TestGlossary(t *testing.T) {
 	const maxTerms = 100
-	checkReferences(t, "glossary.md")
+	checkReferences(t, "internals/glossary.md")
 	terms := map[string]bool{}
-	for _, m := range regexp.MustCompile(`(?m)^\| (.*?) \|`).FindAllStringSubmatch(read(t, "glossary.md"), -1) {
+	for _, m := range glossary(t) {
 		if terms[m[1]] {
-			t.Errorf("docs/glossary.md defines %q twice", m[1])
+			t.Errorf("the glossary defines %q twice", m[1])
 		}
 		if m[1] != "term" {
 			terms[m[1]] = true
 		}
 	}
 	if len(terms) > maxTerms {
-		t.Errorf("docs/glossary.md has %d terms; keep it to %d", len(terms), maxTerms)
+		t.Errorf("the glossary has %d terms; keep it to %d", len(terms), maxTerms)
 	}
 }
 
 // The pages on formats are exempt, since they put the names of fields in italics.
 func TestItalicTermsAreInTheGlossary(t *testing.T) {
 	known := map[string]bool{}
-	for _, row := range regexp.MustCompile(`(?m)^\| (.*?) \|`).FindAllStringSubmatch(read(t, "glossary.md"), -1) {
+	for _, row := range glossary(t) {
 		for term := range strings.SplitSeq(strings.ToLower(row[1]), ", ") {
 			known[term] = true
 			known[term+"s"] = true

@@ -53,7 +53,7 @@ func metricsPage() string {
 	b.WriteString(`# Metrics
 
 Every node answers ` + "`GET /metrics`" + ` on its HTTP port for Prometheus, without a login. [alerts.md](alerts.md)
-says which to watch. This page is generated; ` + "`go test ./docs -update`" + ` updates it.
+says which to watch, and the HELP line of a metric says more about it. This page is generated; ` + "`go test ./docs -update`" + ` updates it.
 
 Metrics that begin with ` + "`process_` and `go_`" + ` are the standard ones of a Go program: memory, processor time, open files.
 `)
@@ -77,23 +77,14 @@ Metrics that begin with ` + "`process_` and `go_`" + ` are the standard ones of 
 	return b.String()
 }
 
-var (
-	// labelValues matches a help text such as "Groups, by kind: `a` (…), `b` (…). Only the leader counts."
-	labelValues = regexp.MustCompile("^(.*?): (`.*\\))\\.(.*)$")
-	labelValue  = regexp.MustCompile("`\\w+`")
-	explanation = regexp.MustCompile(`\(.*?\)`)
-)
+// explanation matches what a help text adds to a label's value: "by kind: `a` (…), `b` (…)".
+var explanation = regexp.MustCompile("` \\(.*?\\)")
 
-// helpCell returns a metric's help for its row. Of a long list of a label's values it keeps only the
-// names, since every scrape comes with the whole text.
+// helpCell returns the first sentence of a metric's help, without the explanations of its labels' values.
+// Every scrape comes with the whole text.
 func helpCell(m *metric.Metric) string {
-	const cellBytes = 500
-	parts := labelValues.FindStringSubmatch(m.Help)
-	if len(m.Help) <= cellBytes || parts == nil {
-		return m.Help
-	}
-	values := labelValue.FindAllString(explanation.ReplaceAllString(parts[2], ""), -1)
-	return fmt.Sprintf(`<a id="%s"></a>%s: %s. Its HELP line explains them.%s`, m.Name, parts[1], strings.Join(values, ", "), parts[3])
+	first, _, _ := strings.Cut(explanation.ReplaceAllString(m.Help, "`"), ". ")
+	return strings.TrimSuffix(first, ".")
 }
 
 func httpPage() string {
@@ -113,33 +104,37 @@ Frontends and backends answer these health probes without a login, even while th
 `)
 	described := map[string]string{}
 	for _, server := range []struct {
-		title, role, host, about string
-		routes                   []route.Doc
+		title, role, host, about, others string
+		routes                           []route.Doc
 	}{
-		{"Frontend", "FE", "db1:8030", "The HTTP status is nearly always 200, as in Doris, so check `code` in the reply. It is 0 for success; otherwise `data` says what is wrong.", fehttp.Routes()},
-		{"Backend", "BE", "db1:8040", "Clients can send loads directly to a backend, which saves the redirect. Send all loads of a table to the same backend, or group commit cannot merge them.", behttp.Routes()},
+		{"Frontend", "FE", "db1:8030", "The HTTP status is nearly always 200, as in Doris, so check `code` in the reply. It is 0 for success; otherwise `data` says what is wrong.", "These serve Doris' connectors and tools", fehttp.Routes()},
+		{"Backend", "BE", "db1:8040", "Clients can send loads directly to a backend, which saves the redirect. Send all loads of a table to the same backend, or group commit cannot merge them.", "These work as on a frontend", behttp.Routes()},
 	} {
 		fmt.Fprintf(&b, "\n## %s\n\n%s\n", server.title, server.about)
+		var others []string
 		for _, r := range server.routes {
-			if r.Does == "" {
+			if r.Does == "" || unlisted.MatchString(r.Pattern) {
 				continue
 			}
 			rule := priv.For(server.role + " " + r.Pattern)
 			text := fmt.Sprintf("%s Needs %s.", r.Does, rule.Needs())
-			fmt.Fprintf(&b, "\n### `%s`\n\n", strings.TrimSuffix(r.Pattern, "{$}"))
-			if described[r.Pattern] == text {
-				b.WriteString("As on a frontend.\n")
+			if described[r.Pattern] == text || forConnectors.MatchString(r.Pattern) {
+				others = append(others, "`"+r.Pattern+"`")
 				continue
 			}
 			described[r.Pattern] = text
-			fmt.Fprintln(&b, text)
+			fmt.Fprintf(&b, "\n### `%s`\n\n%s\n", strings.TrimSuffix(r.Pattern, "{$}"), text)
 			if showsExample(r) {
 				fmt.Fprintf(&b, "\n```\n$ %s\n%s\n```\n", curl(r, server.host, !rule.Open()), r.Answer)
 			}
 		}
+		fmt.Fprintf(&b, "\n### Other paths\n\n%s: %s.\n", server.others, strings.Join(others, ", "))
 	}
 	b.WriteString("\n## Other products' protocols\n\nFrontends and backends both serve these paths for [direct writes](direct-writes.md).\n\n| path | does | needs |\n|---|---|---|\n")
 	for _, r := range direct.Routes {
+		if strings.HasSuffix(r.Pattern, "/_bulk/{$}") {
+			continue // another spelling of the route before it
+		}
 		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", strings.TrimSuffix(r.Pattern, "{$}"), r.Does, r.Rule().Needs())
 	}
 	b.WriteString("\n## Headers of a Stream Load\n\n| header | meaning |\n|---|---|\n")
@@ -152,9 +147,14 @@ Frontends and backends answer these health probes without a login, even while th
 	return b.String()
 }
 
-// withoutExample matches the routes that are meant for dorisgo's commands and Doris' connectors,
-// those that always refuse, and those whose example only repeats their description or a guide.
-var withoutExample = regexp.MustCompile(`/(_load_label|_query_plan|bootstrap|show_proc|_load|_stream_load_2pc|_count|health|backends|get_wal_size|check_decommission|(_set|show|update)_config)$`)
+var (
+	// unlisted matches the routes that only dorisgo's own commands and redirects lead to, and those that always refuse.
+	unlisted = regexp.MustCompile(`/(_load_label|_loaded_chunks|_stream_load_forward|orphans.*|dorisgo/|show_proc|_load)$`)
+	// forConnectors matches the routes that Doris' connectors and tools call. The page only names them.
+	forConnectors = regexp.MustCompile(`/(_query_plan|bootstrap|\{table\}/_stream_load_2pc)$|/(internal|enable_light_schema_change|rest)/`)
+	// withoutExample matches the routes whose example only repeats their description or a guide.
+	withoutExample = regexp.MustCompile(`/(_stream_load_2pc|_count|health|backends|get_wal_size|check_decommission|(_set|show|update)_config)$`)
+)
 
 // showsExample reports whether a reader needs the route's example. The guide to Stream Load has
 // examples of the requests that are redirected.
