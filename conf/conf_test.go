@@ -13,10 +13,11 @@ import (
 	"time"
 )
 
-var update = flag.Bool("update", false, "write what is made of the keys: docs/configuration.md, and their names in the Helm chart's schema")
+var update = flag.Bool("update", false, "write what is made of the keys: docs/configuration.md, docs/internals/keys.md, and their names in the Helm chart's schema")
 
 func TestReferenceIsCurrent(t *testing.T) {
 	current(t, "../docs/configuration.md", func(string) string { return Reference() })
+	current(t, "../docs/internals/keys.md", func(string) string { return AdvancedReference() })
 }
 
 func TestChartKnowsTheKeys(t *testing.T) {

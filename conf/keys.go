@@ -51,6 +51,8 @@ type Entry struct {
 	// Cluster says that the key is the cluster's: a file's value counts when the
 	// cluster is founded.
 	Cluster bool
+	// Advanced says that users have no reason to set the key, so only the internals describe it.
+	Advanced bool
 	// Secret says that Value is *** unless it is empty.
 	Secret bool
 	// Source says where Load found the value: a line of the file, a variable of the
@@ -81,6 +83,7 @@ func (k *Keys) bind(role string, target any) {
 		f := &field{at: at, Entry: Entry{
 			Key: key, Default: tag.Get("default"), Doc: tag.Get("doc"), Section: section,
 			Type: typeName(at), Mutable: tag.Get("mutable") != "", Cluster: tag.Get("mutable") == "cluster", Secret: tag.Get("secret") != "",
+			Advanced: tag.Get("advanced") != "",
 		}}
 		f.limits(tag)
 		if err := f.set(f.Default); err != nil {

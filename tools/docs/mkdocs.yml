@@ -130,6 +130,7 @@ nav:
           - docs/internals/format/wal.md
       - docs/internals/materialized-views.md
       - docs/internals/resources.md
+      - docs/internals/keys.md
       - docs/internals/testing.md
       - bench/README.md
       - docs/internals/releasing.md
