@@ -82,9 +82,9 @@ func row(e Entry) string {
 	}
 	switch {
 	case e.Cluster:
-		mark = " *(cluster)*"
+		mark = " (cluster)"
 	case e.Mutable:
-		mark = " *(mutable)*"
+		mark = " (mutable)"
 	}
 	return fmt.Sprintf("| `%s` | %s | %s%s |\n", e.Key, def, e.Doc, mark)
 }
