@@ -103,7 +103,10 @@ func (m *Mapping) withTwins(text string) string {
 	return string(syntax.Edited(text, edits))
 }
 
-var equalities = []syntax.Op{syntax.Equal, syntax.NotEqual, syntax.NullSafeEqual, syntax.In, syntax.NotIn, syntax.Like, syntax.NotLike, syntax.Regexp, syntax.NotRegexp}
+var equalities = []syntax.Op{
+	syntax.Equal, syntax.NotEqual, syntax.NullSafeEqual, syntax.In, syntax.NotIn,
+	syntax.Like, syntax.NotLike, syntax.ILike, syntax.NotILike, syntax.Regexp, syntax.NotRegexp,
+}
 
 // compared are the operands of a node that tests for equality.
 func compared(n syntax.Node) (operands []syntax.Expr) {

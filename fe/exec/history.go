@@ -25,7 +25,7 @@ import (
 
 // addHistory gives a history to v, a materialized view that the caller may change.
 func (ve *viewEditor) addHistory(ctx context.Context, db string, v *meta.Table, ttl string) error {
-	h, partial, err := translate.NewHistory(v, ttl)
+	h, partial, err := translate.NewHistory(v, ttl, ve.srv.Catalog.FeatureLevel)
 	if err := cmp.Or(prop.CheckDated(v.Base), err); err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (ve *viewEditor) setTTL(ctx context.Context, st *ddl.SetViewTTL) error {
 
 // LoadHistory is a history.Loader: it copies an expired partition into the history of a view. ctx must have a deadline.
 func (s *Server) LoadHistory(ctx context.Context, j *history.Job) error {
-	tr, err := translate.HistoryCopy(j.View, j.History, j.Number, j.From)
+	tr, err := translate.HistoryCopy(j.View, j.History, j.Number, j.From, s.Catalog.FeatureLevel)
 	if err != nil {
 		return err
 	}

@@ -215,7 +215,7 @@ func (ve *viewEditor) buildMaterialized(ctx context.Context, db string, st *ddl.
 	if err != nil {
 		return nil, doriserr.Wrap(doriserr.Analysis, err, "the property time_zone")
 	}
-	def, err := translate.Materialize(t, st.Query, zone.String())
+	def, err := translate.Materialize(t, st.Query, zone.String(), ve.srv.Catalog.FeatureLevel)
 	if err != nil {
 		return nil, err
 	}

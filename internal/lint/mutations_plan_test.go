@@ -35,7 +35,7 @@ func init() {
 		{"plan: RANDOM has no local groups", "sql/logical/cut.go", `len(t.DistCols) > 0`, `true`, "query/plan", "TestGolden"},
 		{"plan: several partitions have none", "sql/logical/cut.go", ` && !slices.ContainsFunc(ref.Table.Partitioning.Columns, missing)`, ``, "query/plan", "TestGolden"},
 		{"plan: grouping sets are made last", "sql/logical/query.go", `if q.Sets {`, `if false {`, "query/plan", "TestGolden"},
-		{"plan: distinct values are counted once", "sql/logical/leaf.go", `!slices.ContainsFunc(l.q.calls, scattered)`, `scattered != nil`, "query/plan", "TestGolden"},
+		{"plan: distinct values are counted once", "sql/logical/leaf.go", `!slices.ContainsFunc(calls, scattered)`, `scattered != nil`, "query/plan", "TestGolden"},
 		{"plan: two DISTINCTs ship columns", "sql/logical/leaf.go", `args != nil && `, `false && `, "query/plan", "TestGolden"},
 		{"plan: a sorted group_concat ships columns", "sql/aggregate/funcs.go", `case order == nil:`, `case true:`, "query/plan", "TestGolden"},
 		{"plan: a runtime filter leaves preserved rows", "sql/logical/runtime_filter.go", ` || !slices.Contains(drops, ColumnOf(x).Source)`, ``, "query/plan", "TestGolden"},

@@ -14,7 +14,7 @@ func init() {
 		{"only matching buckets join in place", "sql/logical/cut.go", `m.sameBucket(q.matches)`, `true`},
 		{"windows need all their rows", "sql/logical/cut.go", `return !covers(partition, ref)`, `return false`},
 		{"grouping sets are made last", "sql/logical/query.go", `if q.Sets {`, `if false {`},
-		{"distinct values are counted once", "sql/logical/leaf.go", `!slices.ContainsFunc(l.q.calls, scattered)`, `scattered != nil`},
+		{"distinct values are counted once", "sql/logical/leaf.go", `!slices.ContainsFunc(calls, scattered)`, `scattered != nil`},
 		{"nothing passes a LIMIT", "sql/logical/query.go", `!q.Volatile && q.Limit == nil`, `!q.Volatile`},
 		{"DISTINCT uses all columns", "sql/logical/tree.go", ` || q.Distinct || q.SortsOutside`, ` || q.SortsOutside`},
 		{"an OR filters by all its branches", "sql/logical/push.go", `expr.AnyOf(parts)`, `parts[0]`},

@@ -3,7 +3,7 @@ package duck
 /*
 #include <stdbool.h>
 
-bool dorisgo_register_digest(void *connection, void *type);
+bool dorisgo_register_digest(void *connection, void *number, void *text);
 */
 import "C"
 
@@ -13,12 +13,14 @@ import (
 	"github.com/duckdb/duckdb-go/v2/mapping"
 )
 
-// registerDigest adds the aggregate function digest_quantile(value, level), which digest.cc describes.
+// registerDigest adds the aggregate functions that digest.cc describes.
 func registerDigest(c *conn) error {
 	double := mapping.CreateLogicalType(mapping.TypeDouble)
 	defer mapping.DestroyLogicalType(&double)
-	if done := C.dorisgo_register_digest(c.raw.Ptr, double.Ptr); !done {
-		return errors.New("duck: cannot register function digest_quantile")
+	text := mapping.CreateLogicalType(mapping.TypeVarchar)
+	defer mapping.DestroyLogicalType(&text)
+	if done := C.dorisgo_register_digest(c.raw.Ptr, double.Ptr, text.Ptr); !done {
+		return errors.New("duck: cannot register the functions of digests")
 	}
 	return nil
 }

@@ -97,19 +97,24 @@ type event struct {
 	steps uint32
 }
 
-// window_funnel(seconds, mode, events) is the length of the longest chain among events, each written as "at:steps ".
+// eventsOf sorts events that are each written as "at:steps ".
+func eventsOf(text []byte) []event {
+	events := make([]event, 0, bytes.Count(text, []byte(":")))
+	for e := range bytes.FieldsSeq(text) {
+		at, steps, _ := bytes.Cut(e, []byte(":"))
+		events = append(events, event{integerOf(at), uint32(integerOf(steps))})
+	}
+	slices.SortFunc(events, func(a, b event) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.steps, b.steps)) })
+	return events
+}
+
+// window_funnel(seconds, mode, events) is the length of the longest chain among events.
 //
 //export dorisgo_window_funnel
 func dorisgo_window_funnel(info, input, output unsafe.Pointer) {
 	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
-		events := make([]event, 0, bytes.Count(a[2], []byte(":")))
-		for e := range bytes.FieldsSeq(a[2]) {
-			at, steps, _ := bytes.Cut(e, []byte(":"))
-			events = append(events, event{integerOf(at), uint32(integerOf(steps))})
-		}
-		slices.SortFunc(events, func(a, b event) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.steps, b.steps)) })
 		const forever = 1 << 40 // seconds; longer than the calendar
-		return strconv.AppendInt(nil, int64(longestChain(events, min(max(integerOf(a[0]), -1), forever)*1e6, string(a[1]))), 10), true
+		return strconv.AppendInt(nil, int64(longestChain(eventsOf(a[2]), min(max(integerOf(a[0]), -1), forever)*1e6, string(a[1]))), 10), true
 	})
 }
 
@@ -139,4 +144,60 @@ func longestChain(events []event, window int64, mode string) (longest int) {
 		}
 	}
 	return longest
+}
+
+// step is an event of a pattern. It meets a condition of mask, and follows the one before within reach
+// events, and after least to most microseconds.
+type step struct{ mask, reach, least, most int64 }
+
+// sequence_count(steps, events) counts the chains that take the steps and do not overlap. It gets four numbers for each step.
+//
+//export dorisgo_sequence_count
+func dorisgo_sequence_count(info, input, output unsafe.Pointer) {
+	var steps []step // the same in all rows
+	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
+		if steps == nil {
+			for n := range slices.Chunk(bytes.Fields(a[0]), 4) {
+				steps = append(steps, step{integerOf(n[0]), integerOf(n[1]), integerOf(n[2]), integerOf(n[3])})
+			}
+		}
+		return strconv.AppendInt(nil, countChains(eventsOf(a[1]), steps), 10), true
+	})
+}
+
+// countChains takes the earliest event for each step from which the chain can be completed. It works
+// backward through the steps, since backtracking can take exponential time.
+func countChains(events []event, steps []step) (count int64) {
+	type chain struct{ first, last int }
+	none := chain{len(events), len(events)}
+	// earliest has the first chain of the remaining steps that begins at each event or later.
+	earliest := slices.Repeat([]chain{none}, len(events)+1)
+	for k, s := range slices.Backward(steps) {
+		from := 0
+		for i, e := range events {
+			earliest[i] = none
+			switch {
+			case int64(e.steps)&s.mask == 0:
+			case k == len(steps)-1:
+				earliest[i] = chain{i, i}
+			default:
+				next := steps[k+1]
+				for from <= i || from < len(events) && events[from].at-e.at < next.least {
+					from++
+				}
+				if rest := earliest[from]; rest != none && int64(rest.first-i) <= next.reach && events[rest.first].at-e.at <= next.most {
+					earliest[i] = chain{i, rest.last}
+				}
+			}
+		}
+		for i := range slices.Backward(events) {
+			if earliest[i] == none {
+				earliest[i] = earliest[i+1]
+			}
+		}
+	}
+	for c := earliest[0]; c != none; c = earliest[c.last+1] {
+		count++
+	}
+	return count
 }

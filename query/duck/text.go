@@ -8,6 +8,7 @@ bool dorisgo_assign(void *, uint64_t, const char *, uint64_t);
 void dorisgo_array_cum_sum(void *, void *, void *);
 void dorisgo_histogram_buckets(void *, void *, void *);
 void dorisgo_window_funnel(void *, void *, void *);
+void dorisgo_sequence_count(void *, void *, void *);
 void dorisgo_ip_hex(void *, void *, void *);
 void dorisgo_ip_text(void *, void *, void *);
 void dorisgo_conv(void *, void *, void *);
@@ -74,7 +75,7 @@ func textFunctions() []function {
 		{"number_key", 1, C.dorisgo_number_key}, {"nested_json", 2, C.dorisgo_nested_json}, {"nested_by_name", 3, C.dorisgo_nested_by_name},
 		{"variant_at", 2, C.dorisgo_variant_at}, {"variant_element", 2, C.dorisgo_variant_element}, {"variant_parse", 1, C.dorisgo_variant_parse},
 		{"variant_text", 1, C.dorisgo_variant_text}, {"variant_key", 1, C.dorisgo_variant_key}, {"variant_of_key", 1, C.dorisgo_variant_of_key},
-		{"set_call", 4, C.dorisgo_set_call},
+		{"set_call", 4, C.dorisgo_set_call}, {"sequence_count", 2, C.dorisgo_sequence_count},
 	} {
 		fn := function{
 			name: f.name, call: f.call, result: mapping.CreateLogicalType(mapping.TypeVarchar),

@@ -23,7 +23,7 @@ func viewed(t *testing.T, query string) (*meta.Table, string) {
 	for _, c := range schema1 {
 		base.Columns = append(base.Columns, meta.Column{UniqueID: c.UniqueID, Name: c.Name, Type: c.Type, Nullable: c.Nullable, Key: c.Key})
 	}
-	def, err := translate.Materialize(base, query, "UTC")
+	def, err := translate.Materialize(base, query, "UTC", nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,9 @@ type Additions map[string]uint32
 // Added has all such additions. In an upgrade any backend may be of the last release, so each one
 // that test/sqltest.TestReleasedBackends finds goes here. A statement that could be answered without it
 // must still be while the level is lower: see translate.Env.FeatureLevel.
-var Added = Additions{}
+var Added = Additions{
+	"sequence_count": 8, "digest_state": 8, "digest_union": 8, "digest_merge": 8,
+}
 
 // Check refuses a request with something that a backend of a cluster at this level may not know.
 // It would fail on an unknown function, and pass over an unknown field in silence.

@@ -57,7 +57,7 @@ func Names() []string {
 type Call struct {
 	Name     string
 	Distinct bool
-	// Order and Separator are those of group_concat.
+	// Order is that of group_concat, array_agg and its relatives. Only the first has a Separator.
 	Order     []expr.Order
 	Separator function.Value
 	// Over is nil unless it is called as a window function.

@@ -29,6 +29,9 @@ var aggregateFuncs = map[string]entry{
 	"percentile":        takes(2, 2, percentile("quantile_cont")),
 	"percentile_approx": takes(2, 3, approximatePercentile), // the third argument says how exact the answer is to be
 	"percentile_array":  takes(2, 2, percentileArray),
+	// These two keep percentile_approx in the history of a materialized view.
+	"percentile_digest":     takes(1, 1, ofDigests(digestOfValues)),
+	"percentile_of_digests": takes(2, 2, ofDigests(percentileOfDigests)),
 	"median": takes(1, 1, func(t *translator, a []operand) (operand, error) {
 		return operand{Node: t.agg("median", t.Double(a[0])), Type: doubleType}, nil
 	}),
@@ -51,14 +54,20 @@ var aggregateFuncs = map[string]entry{
 	"min_foreach": forEach(extremeOf("min")), "max_foreach": forEach(extremeOf("max")),
 
 	"bool_and": ofTruths("min"), "bool_or": ofTruths("max"),
-	"corr":       takes(2, 2, correlation),
+	"corr":      takes(2, 2, correlation),
+	"covar_pop": takes(2, 2, covariance), "covar_samp": takes(2, 2, covariance),
 	"regr_slope": takes(2, 2, regression), "regr_intercept": takes(2, 2, regression),
 
 	"avg_weighted":  takes(2, 2, weightedMean),
 	"topn":          takes(2, 3, mostFrequent), // exact, so the third argument is not needed
+	"topn_array":    takes(2, 3, mostFrequentArray),
+	"topn_weighted": takes(3, 4, heaviest),
 	"histogram":     takes(1, 2, histogram),
 	"retention":     takes(1, maxEvents, retention),
 	"window_funnel": takes(4, 3+maxEvents, funnel),
+
+	"sequence_count": takes(3, 2+maxEvents, sequenceCount),
+	"sequence_match": takes(3, 2+maxEvents, sequenceMatch),
 }
 
 // ofScalar is a function of one value that is not nested.
@@ -99,12 +108,17 @@ func percentile(duck string) rule {
 			return function.Typed(doubleType, "(CASE WHEN $1 < $2 THEN $3 ELSE $4 END)",
 				least, most, t.Failure(expr.Quote("the second parameter of percentile must be the same in all rows")), atLevel(sorted, count, least)), nil
 		}
-		level, err := strconv.ParseFloat(function.LiteralText(a[1]), 64)
-		if err != nil || level < 0 || level > 1 {
-			return operand{}, doriserr.New(doriserr.Analysis, "the second parameter of percentile must be between 0 and 1")
-		}
-		return operand{Node: t.agg(duck, t.Double(a[0]), expr.Raw(strconv.FormatFloat(level, 'f', -1, 64))), Type: doubleType}, nil
+		level, err := constantLevel(a[1])
+		return operand{Node: t.agg(duck, t.Double(a[0]), level), Type: doubleType}, err
 	}
+}
+
+func constantLevel(x operand) (*expr.Node, error) {
+	level, err := strconv.ParseFloat(function.LiteralText(x), 64)
+	if err != nil || !(level >= 0 && level <= 1) {
+		return nil, doriserr.New(doriserr.Analysis, "the second parameter of percentile must be between 0 and 1")
+	}
+	return expr.Raw(strconv.FormatFloat(level, 'f', -1, 64)), nil
 }
 
 // sortedDoubles is the list of x with NULLs at its end, and the number of the others.
@@ -113,12 +127,39 @@ func (t *translator) sortedDoubles(x operand) (sorted, count *expr.Node) {
 	return expr.SQL("list_sort($1, 'ASC', 'NULLS LAST')", t.agg("list", v)), t.agg("count", v)
 }
 
+// DigestLevel is the feature level from which backends can pass a digest on.
+const DigestLevel = 8
+
 // approximatePercentile takes digest_quantile for the rows of a group, since that is faster where values repeat.
 func approximatePercentile(t *translator, a []operand) (operand, error) {
-	if t.call.Over == nil && t.rows == nil {
-		return percentile("digest_quantile")(t, a)
+	if t.call.Over != nil || t.rows != nil {
+		return percentile("approx_quantile")(t, a)
 	}
-	return percentile("approx_quantile")(t, a)
+	x, err := percentile("digest_quantile")(t, a)
+	if x.Node.Kind == expr.Accumulator && !t.HasLevel(DigestLevel) {
+		x.Node = t.accumulator(expr.Node{}, x.Node.Body()) // without a name it stays in one phase
+	}
+	return x, err
+}
+
+// ofDigests refuses a window, in which DuckDB may pass one state where its C interface promises one for each row.
+func ofDigests(build rule) rule {
+	return func(t *translator, a []operand) (operand, error) {
+		if t.call.Over != nil {
+			return operand{}, function.Unsupported("%s with OVER", t.call.Name)
+		}
+		x, err := build(t, a)
+		return x, cmp.Or(err, t.NeedLevel(DigestLevel, t.call.Name))
+	}
+}
+
+func digestOfValues(t *translator, a []operand) (operand, error) {
+	return operand{Node: t.agg("digest_state", t.Double(a[0])), Type: function.StringType}, nil
+}
+
+func percentileOfDigests(t *translator, a []operand) (operand, error) {
+	level, err := constantLevel(a[1])
+	return operand{Node: t.agg("digest_merge", function.AsText(a[0]), level), Type: doubleType}, err
 }
 
 // atLevel is percentile for a level that is computed, which DuckDB's does not take.
@@ -177,6 +218,10 @@ func regression(t *translator, a []operand) (operand, error) {
 func correlation(t *translator, a []operand) (operand, error) {
 	y, x := t.Double(a[0]), t.Double(a[1])
 	return function.Typed(doubleType, "(CASE WHEN $1 = 0 OR $2 = 0 THEN 0 ELSE $3 END)", t.agg("regr_sxx", y, x), t.agg("regr_syy", y, x), t.agg("corr", y, x)), nil
+}
+
+func covariance(t *translator, a []operand) (operand, error) {
+	return operand{Node: t.agg(t.call.Name, t.Double(a[0]), t.Double(a[1])), Type: doubleType}, nil
 }
 
 func weightedMean(t *translator, a []operand) (operand, error) {
@@ -245,24 +290,30 @@ func (t *translator) avg(a operand, distinct bool) operand {
 }
 
 func groupConcat(t *translator, args []operand) (operand, error) {
-	g, separator := t.call, t.call.Separator
+	separator := t.call.Separator
 	if separator.Literal == nil { // all rows of a group get the same one
 		separator = operand{Node: t.agg("min", function.AsText(separator)), Type: function.StringType}
 	}
-	joined, err := t.Call("concat", args)
-	order := expr.Optional(" ORDER BY $1", expr.OrderList(g.Order))
-	switch {
-	case err != nil:
+	text, err := t.Call("concat", args)
+	if err != nil {
 		return operand{}, err
-	case g.Distinct && order != nil:
-		return t.distinctConcat(joined.Node, separator, g.Order)
-	case separator.Literal == nil:
-		all := expr.SQL("list($1$2$3) FILTER (WHERE $2 IS NOT NULL)", DistinctWord(g.Distinct), joined.Node, order)
-		return function.JoinTexts(t.accumulator(expr.Node{Distinct: g.Distinct}, all), separator), nil
-	case order == nil:
-		return operand{Node: t.aggOf("string_agg", g.Distinct, joined.Node, function.AsText(separator)), Type: function.StringType}, nil
 	}
-	return operand{Node: t.accumulator(expr.Node{}, expr.SQL("string_agg($1, $2$3)", joined.Node, function.AsText(separator), order)), Type: function.StringType}, nil
+	return t.joined(text.Node, separator, t.call.Distinct)
+}
+
+// joined joins the texts of the rows, in the order of the call.
+func (t *translator) joined(text *expr.Node, separator operand, distinct bool) (operand, error) {
+	order := expr.Optional(" ORDER BY $1", expr.OrderList(t.call.Order))
+	switch {
+	case distinct && order != nil:
+		return t.distinctConcat(text, separator, t.call.Order)
+	case separator.Literal == nil:
+		all := expr.SQL("list($1$2$3) FILTER (WHERE $2 IS NOT NULL)", DistinctWord(distinct), text, order)
+		return function.JoinTexts(t.accumulator(expr.Node{Distinct: distinct}, all), separator), nil
+	case order == nil:
+		return operand{Node: t.aggOf("string_agg", distinct, text, function.AsText(separator)), Type: function.StringType}, nil
+	}
+	return operand{Node: t.accumulator(expr.Node{}, expr.SQL("string_agg($1, $2$3)", text, function.AsText(separator), order)), Type: function.StringType}, nil
 }
 
 // distinctConcat sorts texts of which equal ones count once. DuckDB sorts these by
@@ -276,7 +327,7 @@ func (t *translator) distinctConcat(text *expr.Node, separator operand, order []
 	}
 	for i, o := range order {
 		if o.Desc != order[0].Desc {
-			return operand{}, function.Unsupported("group_concat with DISTINCT and an ORDER BY in both directions")
+			return operand{}, function.Unsupported("%s with DISTINCT and an ORDER BY in both directions", t.call.Name)
 		}
 		parts[i] = expr.SQL("$1 IS NOT NULL, $1", o.Key)
 		if o.NullsFirst == o.Desc {
@@ -296,12 +347,21 @@ func (t *translator) distinctConcat(text *expr.Node, separator operand, order []
 func collect(token func(operand, value.Type) *expr.Node, distinct bool) entry {
 	return takes(1, 2, func(t *translator, a []operand) (operand, error) {
 		typ := function.ElementsType(a[:1])
-		joined := t.aggOf("string_agg", distinct, token(a[0], typ), expr.Quote(", "))
-		if distinct && a[0].Type.IsInstant() && !value.IsFixed(t.Now.Location()) { // two instants may have the same local time
-			marked := expr.SQL("$1 || '@' || epoch_us($2)", token(a[0], typ), a[0].Node)
-			joined = expr.SQL("regexp_replace($1, '@-?[0-9]+', '', 'g')", t.aggOf("string_agg", true, marked, expr.Quote(", ")))
+		distinct := distinct || t.call.Distinct
+		text := token(a[0], typ)
+		marked := distinct && a[0].Type.IsInstant() && !value.IsFixed(t.Now.Location()) // two instants may have the same local time
+		if marked {
+			text = expr.SQL("$1 || '@' || COALESCE(epoch_us($2), 0)", text, a[0].Node)
 		}
-		all, err := function.ArrayOf(typ, expr.SQL("COALESCE($1, '')", joined))
+		comma, _ := function.StringLiteral(", ") // it is valid
+		joined, err := t.joined(text, comma, distinct)
+		if err != nil {
+			return operand{}, err
+		}
+		if marked {
+			joined.Node = expr.SQL("regexp_replace($1, '@-?[0-9]+', '', 'g')", joined.Node)
+		}
+		all, err := function.ArrayOf(typ, expr.SQL("COALESCE($1, '')", joined.Node))
 		if err != nil || len(a) == 1 {
 			return all, err
 		}

@@ -6,6 +6,7 @@ import (
 
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
+	"dorisgo/value"
 )
 
 // squares is the sum of squared deviations, from each part's count ($1), mean ($2) and
@@ -38,6 +39,7 @@ var combined = map[string]struct {
 	"stddev_samp": {varianceParts, "sqrt(" + squares + " / nullif(sum($1) - 1, 0))"},
 
 	"bitmap_union":     {[]string{"bitmap_union"}, "bitmap_union($1)"},
+	"digest_state":     {[]string{"digest_state"}, "digest_union($1)"},
 	"hll_union":        {[]string{"hll_union"}, "hll_union($1)"},
 	"bitmap_intersect": {[]string{"bitmap_intersect"}, "bitmap_intersect($1)"},
 	"group_bitmap_xor": {[]string{"group_bitmap_xor"}, "group_bitmap_xor($1)"},
@@ -52,6 +54,9 @@ func InTwoPhases(a *expr.Node, send func(*expr.Node) *expr.Node) *expr.Node {
 		counted := expr.SQL("CASE WHEN $1 IS NOT NULL THEN $2 END", a.Args[0], a.Args[1])
 		return expr.SQL("$1($2, $3)", a.Name, send(a), send(expr.New(expr.Node{Kind: expr.Accumulator, Name: extreme, Args: []*expr.Node{counted}}, key)))
 	}
+	if a.Name == "digest_quantile" { // all levels share one digest
+		return expr.SQL("digest_merge($1, $2)", send(partial("digest_state", false, a.Args[0])), a.Args[1])
+	}
 	phases, ok := combined[a.Name]
 	if !ok || a.Args[0].Equal(function.Null.Node) {
 		return nil
@@ -62,6 +67,35 @@ func InTwoPhases(a *expr.Node, send func(*expr.Node) *expr.Node) *expr.Node {
 		results[i] = expr.Join(append([]*expr.Node{send(partial(name, a.Distinct, a.Args...))}, a.Args[1:]...), ", ")
 	}
 	return phases.whole.Fill(results)
+}
+
+// IntegersOf is the expression whose values an expr.Accumulator collects in a bitmap or counts with DISTINCT, if they
+// are integers of up to 64 bits. Otherwise it is nil.
+func IntegersOf(a *expr.Node) (x *expr.Node) {
+	switch {
+	case a.Name == "count" && a.Distinct:
+		x = a.Args[0]
+	case a.Name == "bitmap_union" && a.Args[0].Kind == expr.Call && a.Args[0].Name == "to_bitmap":
+		x = a.Args[0].Args[0]
+	}
+	if x == nil || x.Type.Kind < value.TinyInt || x.Type.Kind > value.BigInt {
+		return nil
+	}
+	return x
+}
+
+// CountByBitmaps is InTwoPhases for count(DISTINCT) of such integers. to_bitmap leaves out the
+// negative ones, so a second bitmap has their complements.
+func CountByBitmaps(x *expr.Node, send func(*expr.Node) *expr.Node) *expr.Node {
+	var counts []*expr.Node
+	t := new(function.Translator)
+	for _, members := range []*expr.Node{x, expr.SQL("(CASE WHEN $1 < 0 THEN ~$1 END)", x)} {
+		set, _ := t.Call("to_bitmap", []operand{{Node: members, Type: x.Type}}) // both take any value of their type
+		set.Node = InTwoPhases(partial("bitmap_union", false, set.Node), send)
+		count, _ := t.Call("bitmap_count", []operand{set})
+		counts = append(counts, count.Node)
+	}
+	return expr.SQL("($1 + $2)", counts[0], counts[1])
 }
 
 func partial(name string, distinct bool, args ...*expr.Node) *expr.Node {
@@ -78,6 +112,8 @@ func OfOneRow(a *expr.Node) *expr.Node {
 		return expr.Raw("1")
 	case a.Name == "count":
 		return expr.SQL("CAST(($1) IS NOT NULL AS BIGINT)", a.Args[0])
+	case a.Name == "digest_state":
+		return expr.SQL("CAST($1 AS VARCHAR)", a.Args[0])
 	case a.Name == "var_pop":
 		return expr.SQL("0 * CAST($1 AS DOUBLE)", a.Args[0])
 	}

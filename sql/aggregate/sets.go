@@ -51,7 +51,7 @@ func bitmapXor(t *translator, a []operand) (operand, error) {
 
 func bitmapOfValues(t *translator, a []operand) (operand, error) {
 	set, _ := t.Call("to_bitmap", a) // its errors are in t.Refusal
-	return bitmapUnion(t, []operand{set})
+	return bitmapUnion(t, []operand{set.Meaning(expr.Node{Kind: expr.Call, Name: "to_bitmap", Args: function.NodesOf(a)})})
 }
 
 // counting is the size of the set that a rule gives.

@@ -218,7 +218,9 @@ func (p *parser) drop() Statement {
 		s.Force = p.accept("FORCE")
 		return s
 	case p.accept("VIEW"):
-		return &DropView{IfExists: p.accept("IF", "EXISTS"), Name: p.table()}
+		s := &DropView{IfExists: p.accept("IF", "EXISTS"), Name: p.table()}
+		p.acceptOne("CASCADE", "RESTRICT") // MySQL ignores both
+		return s
 	case p.accept("USER"):
 		return &DropUser{IfExists: p.accept("IF", "EXISTS"), User: p.user()}
 	case p.accept("ROLE"):

@@ -263,7 +263,7 @@ func (t *Translator) Between(x, low, high Value) (Value, error) {
 	return truthValue(expr.Between, body, Coerced(x, l1), Coerced(low, from), Coerced(high, to)), nil
 }
 
-// Like is LIKE or NOT LIKE. DuckDB refuses a pattern that ends with the escape; in MySQL it means itself.
+// Like is LIKE or ILIKE, perhaps with NOT. DuckDB refuses a pattern that ends with the escape; in MySQL it means itself.
 func Like(l Value, op syntax.Op, r Value, escape string) Value {
 	pattern := AsText(r)
 	switch s, constant := constantString(r); {

@@ -101,14 +101,22 @@ func (t *Translator) now() time.Time {
 	return t.Now
 }
 
-// hasLevel reports whether all backends know what a feature level brings.
-func (s *Session) hasLevel(level uint32) bool {
+// HasLevel reports whether all backends know what a feature level brings.
+func (s *Session) HasLevel(level uint32) bool {
 	return s.FeatureLevel == nil || s.FeatureLevel() >= level
+}
+
+// NeedLevel refuses something that came with a feature level, if a backend may not know it yet.
+func (s *Session) NeedLevel(level uint32, what string) error {
+	if s.HasLevel(level) {
+		return nil
+	}
+	return doriserr.New(doriserr.Unsupported, "%s needs feature level %d, and this cluster is at %d: finish its upgrade", what, level, s.FeatureLevel())
 }
 
 // Analyzer is a, or the nearest one that all backends know: fulltext.Default came with feature level 8.
 func (s *Session) Analyzer(a fulltext.Analyzer) fulltext.Analyzer {
-	if a == fulltext.Default && !s.hasLevel(8) {
+	if a == fulltext.Default && !s.HasLevel(8) {
 		return fulltext.Analyzer{Parser: fulltext.English}
 	}
 	return a

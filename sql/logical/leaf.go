@@ -110,7 +110,7 @@ func (l *leaf) partial() (*expr.Node, bool) {
 	for _, a := range q.calls {
 		final := finals[a.ID()]
 		if final == nil && !slices.ContainsFunc(a.Body().Operands(), untyped) {
-			final = aggregate.InTwoPhases(a, func(first *expr.Node) *expr.Node { return l.add(q.view.mark(first)) })
+			final = q.view.inTwoPhases(a, func(first *expr.Node) *expr.Node { return l.add(q.view.mark(first)) })
 		}
 		if final == nil {
 			return nil, false
@@ -130,11 +130,12 @@ func (l *leaf) distincts() (finals map[expr.ID]*expr.Node, ok bool) {
 		keys := append(l.q.commonKeys(), a.Args...)
 		return a.Distinct && (l.q.Sets || !slices.ContainsFunc(l.spread, func(ref *TableRef) bool { return covers(keys, ref) }))
 	}
-	if !slices.ContainsFunc(l.q.calls, scattered) {
+	calls := slices.DeleteFunc(slices.Clone(l.q.calls), l.q.view.countsByBitmaps) // a summary lacks their values
+	if !slices.ContainsFunc(calls, scattered) {
 		return finals, true
 	}
 	var args []*expr.Node
-	for _, a := range l.q.calls {
+	for _, a := range calls {
 		if !a.Distinct {
 			continue
 		}

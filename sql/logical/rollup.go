@@ -104,6 +104,9 @@ func (r *Rollup) AddPartials(q *Query) error {
 		if aggregate.InTwoPhases(a, r.addPartial) == nil {
 			return syntax.NotMaterialized("an aggregate of NULL, or one that sorts by JSON or a VARIANT,", "CAST the argument to another type")
 		}
+		if x := aggregate.IntegersOf(a); x != nil {
+			aggregate.CountByBitmaps(x, r.addPartial)
+		}
 	}
 	return nil
 }

@@ -60,6 +60,17 @@ func (t *Tree) matchViews(q *Query) {
 	q.replaceCalls(marked)
 }
 
+// hasBitmapsFor reports whether a view can count the distinct values of a SELECT, which a shortcut would have to read.
+func (t *Tree) hasBitmapsFor(q *Query) bool {
+	if len(q.tables) != 1 || !slices.ContainsFunc(q.calls, func(a *expr.Node) bool { return a.Distinct }) {
+		return false
+	}
+	return slices.ContainsFunc(q.tables[0].Table.MaterializedViews(), func(v *meta.Table) bool {
+		m := &viewMatch{t: t, ref: q.tables[0], view: v}
+		return m.try(q) == nil && slices.ContainsFunc(q.calls, m.countsByBitmaps)
+	})
+}
+
 // coarserThan guesses whether a rollup has fewer rows than another. A grain of 0 is the coarsest.
 func (r *Rollup) coarserThan(other *Rollup) bool {
 	return cmp.Or(len(other.keys)-len(r.keys), cmp.Compare(uint64(r.grain-1), uint64(other.grain-1))) > 0
@@ -174,7 +185,7 @@ func (m *viewMatch) needsOneRow(a *expr.Node) bool {
 // fromPartials rewrites an accumulator for a mix of table rows and summary rows. It is nil if the view lacks a partial aggregate.
 func (m *viewMatch) fromPartials(a *expr.Node) *expr.Node {
 	complete := true
-	sql := aggregate.InTwoPhases(a, func(p *expr.Node) *expr.Node {
+	sql := m.inTwoPhases(a, func(p *expr.Node) *expr.Node {
 		i := m.partialIndex(p)
 		if m.countsRows(p) {
 			i = 0
@@ -186,6 +197,19 @@ func (m *viewMatch) fromPartials(a *expr.Node) *expr.Node {
 		return nil
 	}
 	return sql
+}
+
+// inTwoPhases is aggregate.InTwoPhases, with the view's bitmaps where they serve. m may be nil.
+func (m *viewMatch) inTwoPhases(a *expr.Node, send func(*expr.Node) *expr.Node) *expr.Node {
+	if m.countsByBitmaps(a) {
+		return aggregate.CountByBitmaps(aggregate.IntegersOf(a), send)
+	}
+	return aggregate.InTwoPhases(a, send)
+}
+
+// countsByBitmaps reports whether an accumulator is a count(DISTINCT) that only bitmaps can answer. m may be nil.
+func (m *viewMatch) countsByBitmaps(a *expr.Node) bool {
+	return m != nil && a.Distinct && aggregate.IntegersOf(a) != nil && !m.needsOneRow(a)
 }
 
 // countsRows reports whether a partial aggregate equals count(*).

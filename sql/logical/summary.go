@@ -41,7 +41,7 @@ func (s *summary) addExtreme(result, by *expr.Node, greatest bool) {
 func (t *Tree) summarize(q *Query) {
 	s := &summary{Summary: &bepb.Summary{}}
 	switch {
-	case slices.ContainsFunc(q.children, (*Query).correlated):
+	case slices.ContainsFunc(q.children, (*Query).correlated), t.hasBitmapsFor(q):
 		return
 	case q.Grouped:
 		s.addKeys(q.Keys)

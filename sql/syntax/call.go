@@ -44,7 +44,7 @@ var synonyms = map[string]string{
 	"substr": "substring", "mid": "substring", "position": "locate", "regexp_like": "regexp", "sequence": "array_range",
 	"dceil": "ceil", "dfloor": "floor", "dround": "round", "dexp": "exp", "dlog1": "ln", "dlog10": "log10", "dpow": "pow", "fpow": "pow", "dsqrt": "sqrt",
 	"add_time": "addtime", "sub_time": "subtime", "dow": "dayofweek", "doy": "dayofyear", "yow": "year_of_week", "xxhash3_64": "xxhash_64",
-	"hist": "histogram", "boolor_agg": "bool_or", "booland_agg": "bool_and",
+	"hist": "histogram", "covar": "covar_pop", "boolor_agg": "bool_or", "booland_agg": "bool_and",
 	"any": "any_value", "group_array": "collect_list", "group_uniq_array": "collect_set", "jsonb_valid": "json_valid",
 }
 
@@ -100,6 +100,12 @@ func (p *parser) arguments(c *Call, name string) {
 		c.Args = list(p, p.expr)
 	case "group_concat":
 		p.groupConcat(c)
+	case "array_agg", "collect_list", "collect_set", "group_array", "group_uniq_array":
+		c.Distinct = p.accept("DISTINCT")
+		if !p.is(")") {
+			c.Args = list(p, p.expr)
+			c.OrderBy = p.orderBy()
+		}
 	case "substring", "substr", "mid":
 		if c.Args = list(p, p.expr); len(c.Args) == 1 && p.accept("FROM") {
 			if c.Args = append(c.Args, p.expr()); p.accept("FOR") {

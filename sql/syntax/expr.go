@@ -61,6 +61,13 @@ func binary(p *parser, o *operator, left Expr) Expr {
 	return &Binary{Op: o.op, Left: left, Right: p.exprAt(o.level + 1)}
 }
 
+// negated is NOT around a binary operator.
+func negated(p *parser, o *operator, left Expr) Expr {
+	b := binary(p, o, left)
+	*b.Source() = p.span(left.Source().Pos)
+	return &Unary{Op: Not, X: b}
+}
+
 func postfix(_ *parser, o *operator, left Expr) Expr { return &Unary{Op: o.op, X: left} }
 
 func logic(p *parser, o *operator, left Expr) Expr {

@@ -25,6 +25,8 @@ const (
 	NotIn         Op = "NOT IN"
 	Like          Op = "LIKE"
 	NotLike       Op = "NOT LIKE"
+	ILike         Op = "ILIKE"
+	NotILike      Op = "NOT ILIKE"
 	Regexp        Op = "REGEXP"
 	NotRegexp     Op = "NOT REGEXP"
 	BitOr         Op = "|"
@@ -125,6 +127,8 @@ func operatorTable() []operator {
 		{"IS NOT NULL", IsNotNull, compareLevel, postfix},
 		{"IS UNKNOWN", IsNull, compareLevel, postfix},
 		{"IS NOT UNKNOWN", IsNotNull, compareLevel, postfix},
+		{"IS DISTINCT FROM", NullSafeEqual, compareLevel, negated},
+		{"IS NOT DISTINCT FROM", NullSafeEqual, compareLevel, binary},
 		{"IS", "", compareLevel, incompleteIs},
 		{"=", Equal, compareLevel, comparison},
 		{"==", Equal, compareLevel, comparison},
@@ -143,6 +147,8 @@ func operatorTable() []operator {
 		{"NOT BETWEEN", Not, predicateLevel, between},
 		{"LIKE", Like, predicateLevel, like},
 		{"NOT LIKE", NotLike, predicateLevel, like},
+		{"ILIKE", ILike, predicateLevel, like},
+		{"NOT ILIKE", NotILike, predicateLevel, like},
 		{"REGEXP", Regexp, predicateLevel, binary},
 		{"NOT REGEXP", NotRegexp, predicateLevel, binary},
 		{"RLIKE", Regexp, predicateLevel, binary},

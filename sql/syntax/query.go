@@ -241,7 +241,9 @@ func (p *parser) selectQuery(start int) *Select {
 	if p.accept("GROUP") {
 		p.expect("BY")
 		start := p.tok.Pos
-		if s.GroupBy = list(p, p.group); p.accept("WITH", "ROLLUP") {
+		if p.accept("ALL") {
+			s.GroupBy = []Expr{&Star{Span: p.span(start)}}
+		} else if s.GroupBy = list(p, p.group); p.accept("WITH", "ROLLUP") {
 			s.GroupBy = []Expr{&Call{Span: p.span(start), Name: "rollup", Args: s.GroupBy}}
 		}
 	}

@@ -8,17 +8,15 @@ import (
 
 // search reads the rest of a MATCH operator.
 func search(p *parser, o *operator, left Expr) Expr {
-	b := &Binary{Op: o.op, Left: left, Right: p.exprAt(o.level + 1)}
-	if !strings.HasPrefix(o.spelling, "NOT ") {
-		return b
+	if strings.HasPrefix(o.spelling, "NOT ") {
+		return negated(p, o, left)
 	}
-	b.Span = p.span(left.Source().Pos)
-	return &Unary{Op: Not, X: b}
+	return binary(p, o, left)
 }
 
 // searchWords are operators that are not reserved, afterItem what may follow the alias of a column.
 var (
-	searchWords = setOf(`MATCH_ANY MATCH_ALL MATCH_PHRASE MATCH_PHRASE_PREFIX MATCH_PHRASE_EDGE MATCH_REGEXP`)
+	searchWords = setOf(`ILIKE MATCH_ANY MATCH_ALL MATCH_PHRASE MATCH_PHRASE_PREFIX MATCH_PHRASE_EDGE MATCH_REGEXP`)
 	afterItem   = setOf(`, ) ; EXCEPT FOR FROM GROUP HAVING INTERSECT INTO LIMIT LOCK MINUS ON ORDER QUALIFY UNION WHERE WINDOW WITH`)
 )
 

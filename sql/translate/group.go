@@ -89,6 +89,30 @@ func (b *binder) groupingArgs(list []syntax.Expr, sc *scope) []function.Value {
 	return out
 }
 
+// withKeysOfAll replaces GROUP BY ALL by the positions of the items without aggregate or window functions.
+func withKeysOfAll(s *syntax.Select, q *logical.Query) *syntax.Select {
+	if len(s.GroupBy) != 1 {
+		return s
+	}
+	if _, all := s.GroupBy[0].(*syntax.Star); !all {
+		return s
+	}
+	s = new(*s)
+	s.GroupBy = nil
+	aggregated := aggregates(s)
+	for i, it := range q.Items {
+		// A constant key would keep an aggregate of no rows from giving one.
+		if !it.Node.Has(expr.Aggregates|expr.Windows) && (it.Node.Has(expr.Columns) || !aggregated) {
+			n := strconv.Itoa(i + 1)
+			s.GroupBy = append(s.GroupBy, &syntax.Literal{Span: syntax.Span{Text: n}, Kind: syntax.Integer, Value: n})
+		}
+	}
+	if s.GroupBy == nil && !aggregated {
+		panic(refusal(doriserr.Analysis, "GROUP BY ALL finds nothing to group by: name the keys"))
+	}
+	return s
+}
+
 // groupBy translates GROUP BY; the scope knows the groups afterwards.
 func (b *binder) groupBy(s *syntax.Select, sc *scope, q *logical.Query) *expr.Node {
 	if s.GroupBy == nil {

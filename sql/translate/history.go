@@ -61,9 +61,9 @@ func (b *binder) withHistory(db string, v *meta.Table) *logical.Query {
 
 // HistoryCopy is the query for the rows of a new partition of a view's history table, which all begin with
 // a number. They come from one expired partition of the view's table, or from several of the history table.
-func HistoryCopy(v, history *meta.Table, number int64, from []*meta.Partition) (_ *Translated, err error) {
+func HistoryCopy(v, history *meta.Table, number int64, from []*meta.Partition, level func() uint32) (_ *Translated, err error) {
 	defer catch(&err)
-	env, c, rows := new(Env).ofMaterialized("db", v), historyCatalog{new(*v.Base), history}, v.History().Partial
+	env, c, rows := (&Env{FeatureLevel: level}).ofMaterialized("db", v), historyCatalog{new(*v.Base), history}, v.History().Partial
 	c.base.WithHistory, env.Catalog = meta.HistoryRead{HistoryID: history.ID, Only: from[0].ID}, c
 	if len(from) > 1 {
 		rows = historyRowsIn(v.History(), from)
@@ -72,10 +72,10 @@ func HistoryCopy(v, history *meta.Table, number int64, from []*meta.Partition) (
 }
 
 // NewHistory returns the History for a materialized view, and the query that has its Columns.
-func NewHistory(v *meta.Table, ttl string) (h *meta.History, partial *Translated, err error) {
+func NewHistory(v *meta.Table, ttl string, level func() uint32) (h *meta.History, partial *Translated, err error) {
 	defer catch(&err)
 	h = &meta.History{TTL: ttl}
 	h.Partial, h.Final, err = SplitView(v)
 	check(err)
-	return h, must(Select(h.Partial, new(Env).ofMaterialized("db", v))), nil
+	return h, must(Select(h.Partial, (&Env{FeatureLevel: level}).ofMaterialized("db", v))), nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dorisgo/meta"
+	"dorisgo/sql/aggregate"
 	"dorisgo/sql/expr"
 	"dorisgo/sql/function"
 	"dorisgo/sql/logical"
@@ -39,16 +40,18 @@ func (b *binder) viewQuery(db string, v *meta.Table) *logical.Query {
 }
 
 // bindAlone translates a text of a materialized view outside of any statement.
-func bindAlone(v *meta.Table, text string) (*binder, *syntax.Select, *logical.Query) {
+func (env *Env) bindAlone(v *meta.Table, text string) (*binder, *syntax.Select, *logical.Query) {
 	s, _, err := syntax.ParseMaterialized(text)
 	check(err)
-	b := newBinder(new(Env).ofMaterialized("db", v), s)
+	b := newBinder(env.ofMaterialized("db", v), s)
 	b.listedKeys = true
-	return b, s, b.query(s, nil)
+	q := b.query(s, nil)
+	return b, withKeysOfAll(s, q), q
 }
 
 // Materialize checks the query of a new materialized view of a table, and returns the view's definition.
-func Materialize(t *meta.Table, query, zone string) (_ *meta.View, err error) {
+// level is Env.FeatureLevel.
+func Materialize(t *meta.Table, query, zone string, level func() uint32) (_ *meta.View, err error) {
 	defer catch(&err)
 	switch {
 	case t.View != nil:
@@ -57,7 +60,7 @@ func Materialize(t *meta.Table, query, zone string) (_ *meta.View, err error) {
 		return nil, syntax.NotMaterialized("an AGGREGATE KEY table", "use CREATE VIEW")
 	}
 	def := &meta.View{Materialized: &meta.Materialized{Zone: zone}}
-	b, s, q := bindAlone(&meta.Table{View: def, Base: t}, query)
+	b, s, q := (&Env{FeatureLevel: level}).bindAlone(&meta.Table{View: def, Base: t}, query)
 	b.checkMaterialized(s, q)
 	must(b.tree.NewRollup(q))
 	def.Query, def.Outputs = b.lastingText(s, q), outputNames(q)
@@ -96,6 +99,12 @@ func (b *binder) checkMaterialized(s *syntax.Select, q *logical.Query) {
 			switch {
 			case function.Is(n.Name, function.OfSession|function.NamesKeys):
 				check(syntax.NotMaterialized(n.Name+"()", inReader))
+			case aggregating(n) && n.Distinct && n.Name == "count":
+				check(syntax.NotMaterialized("count(DISTINCT)", "keep bitmap_agg of an integer, or add the argument to GROUP BY. Either view answers count(DISTINCT) on the table"))
+			case n.Name == "percentile", n.Name == "median", n.Name == "percentile_approx" && b.nodes[n.Args[1]].Literal() == nil:
+				check(syntax.NotMaterialized(n.Brief(), "write percentile_approx with a plain number, such as 0.99"))
+			case n.Name == "percentile_approx":
+				check(b.rules.NeedLevel(aggregate.DigestLevel, "percentile_approx in a materialized view"))
 			case aggregating(n) && n.Distinct:
 				check(syntax.NotMaterialized(n.Name+"(DISTINCT)", "add its argument to GROUP BY, and "+inReader))
 			case aggregating(n) && mergers[n.Name] == nil:

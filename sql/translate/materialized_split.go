@@ -35,6 +35,7 @@ var mergers = map[string]func(*splitter, *syntax.Call) string{
 	"variance": mergeVariance, "var_pop": mergeVariance, "variance_pop": mergeVariance, "var_samp": mergeVariance, "variance_samp": mergeVariance,
 	"bitmap_union": mergeSame, "bitmap_union_count": mergeSets("bitmap_union", "bitmap_union_count"), "bitmap_agg": mergeSets("bitmap_agg", "bitmap_union"),
 	"hll_union": mergeSame, "hll_raw_agg": mergeSame, "hll_union_agg": mergeSets("hll_union", "hll_union_agg"),
+	"percentile_approx": mergePercentile,
 }
 
 // SplitView divides a materialized view's query. partial gives keys and partial aggregates for any share
@@ -42,7 +43,7 @@ var mergers = map[string]func(*splitter, *syntax.Call) string{
 // A key that the view shows has the name of that column.
 func SplitView(v *meta.Table) (partial, final string, err error) {
 	defer catch(&err)
-	b, stmt, q := bindAlone(v, v.View.Query)
+	b, stmt, q := new(Env).bindAlone(v, v.View.Query)
 	s, keyNames := &splitter{binder: b, names: map[string]string{}}, map[expr.ID]string{}
 	var positions, items []string
 	for _, key := range stmt.GroupBy {
@@ -127,6 +128,10 @@ func mergeAvg(s *splitter, c *syntax.Call) string {
 		return fmt.Sprintf("CAST(truncate(%s, %d) AS %s)", mean, typ.Scale, typ)
 	}
 	return mean
+}
+
+func mergePercentile(s *splitter, c *syntax.Call) string {
+	return fmt.Sprintf("percentile_of_digests(%s, %s)", s.ofNumber("percentile_digest", c), c.Args[1].Source().Text)
 }
 
 func mergeBy(s *splitter, c *syntax.Call) string {

@@ -92,7 +92,7 @@ func (op *operation) conversion() (is, fallible bool) {
 		switch e.Op {
 		case syntax.Xor, syntax.NullSafeEqual:
 			return false, true
-		case syntax.In, syntax.NotIn, syntax.Like, syntax.NotLike, syntax.Regexp, syntax.NotRegexp:
+		case syntax.In, syntax.NotIn, syntax.Like, syntax.NotLike, syntax.ILike, syntax.NotILike, syntax.Regexp, syntax.NotRegexp:
 			return true, !alike(op.args)
 		}
 		return true, !function.Compares(e.Op) || !alike(op.args)

@@ -12,7 +12,7 @@ func (b *binder) binary(e *syntax.Binary, sc *scope) function.Value {
 	switch e.Op {
 	case syntax.In, syntax.NotIn:
 		return b.in(e, sc)
-	case syntax.Like, syntax.NotLike:
+	case syntax.Like, syntax.NotLike, syntax.ILike, syntax.NotILike:
 		return b.like(e, sc)
 	case syntax.MatchAny, syntax.MatchAll, syntax.MatchPhrase, syntax.MatchPhrasePrefix, syntax.MatchRegexp:
 		return b.search(e, sc)
@@ -139,6 +139,10 @@ func (b *binder) like(e *syntax.Binary, sc *scope) function.Value {
 			panic(unsupported("ESCAPE %s", nodeName(e.Escape)))
 		}
 		escape = esc.Literal.Text
+	}
+	// The engine would also find the other case of the letter, or none.
+	if (e.Op == syntax.ILike || e.Op == syntax.NotILike) && strings.ToLower(escape) != strings.ToUpper(escape) {
+		panic(unsupported("a letter as the ESCAPE of ILIKE"))
 	}
 	return function.Like(l, e.Op, r, escape)
 }

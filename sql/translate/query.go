@@ -76,6 +76,7 @@ func (b *binder) selectQuery(s *syntax.Select, parent *scope) *logical.Query {
 	sc.windowsHere = true
 	b.selectList(s, sc, q)
 	sc.windowsHere = false
+	s = withKeysOfAll(s, q)
 	q.Group = b.groupBy(s, sc, q)
 	if s.Having != nil {
 		groups := sc.groups

@@ -16,7 +16,7 @@ var guides = []string{
 	"docs/table-models.md", "docs/tables.md", "docs/partitions.md", "docs/types.md", "docs/search.md", "docs/materialized-views.md",
 	"docs/lakehouse.md", "docs/security.md", "docs/backup.md", "docs/direct-writes.md", "docs/change-feeds.md", "docs/time-series.md",
 	"docs/time-zones.md", "docs/from-doris.md", "docs/prometheus.md", "docs/table-design.md", "docs/logs.md", "docs/production.md",
-	"docs/services.md",
+	"docs/services.md", "docs/functions.md",
 }
 
 // example is a block of SQL or shell commands and, if the page shows it, what they print.

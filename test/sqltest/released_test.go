@@ -18,6 +18,7 @@ import (
 	"dorisgo/query/duck/ducktest"
 	"dorisgo/query/plan"
 	"dorisgo/rpc/bepb"
+	"dorisgo/sql/logical"
 	"dorisgo/sql/translate"
 	"dorisgo/sql/translate/translatetest"
 )
@@ -182,5 +183,31 @@ func TestStatementsAtTheReleasedLevel(t *testing.T) {
 	}
 	if translated < 400 {
 		t.Errorf("only %d statements were found", translated)
+	}
+}
+
+// TestDigestsAtTheReleasedLevel: no backend is asked for a part of a percentile, and no view keeps one.
+func TestDigestsAtTheReleasedLevel(t *testing.T) {
+	t.Parallel()
+	cat, err := translatetest.New()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const query = "SELECT city, percentile_approx(score, 0.99) AS p FROM users GROUP BY city"
+	for level, known := range map[uint32]bool{releasedLevel: false, releasedLevel + 1: true} {
+		env := translatetest.Env(cat)
+		env.FeatureLevel = func() uint32 { return level }
+		tr, err := translate.Select(query, env)
+		if err != nil {
+			t.Fatal(err)
+		}
+		root := tr.Cut(func(b *logical.Block) []int { return b.Spread })
+		if strings.Contains(root.SQL, "digest_merge") != known {
+			t.Errorf("level %d: the root is %s", level, root.SQL)
+		}
+		users, _ := cat.Table("test", "users")
+		if _, err := translate.Materialize(users, query, "UTC", env.FeatureLevel); (err == nil) != known {
+			t.Errorf("level %d: a view gives %v", level, err)
+		}
 	}
 }

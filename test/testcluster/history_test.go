@@ -154,7 +154,7 @@ func TestHistory(t *testing.T) {
 	for name, run := range map[string]func(*historyWorld){
 		"by hand": historyByHand, "late rows": historyOfLateRows, "recover": historyRecovered, "own ttl": historyExpires, "failing copy": historyFails,
 		"delete": historyDeleted, "backup": historyBackedUp, "statements": historyStatements, "types": historyOfTypes, "instants": historyOfInstants,
-		"keys": historyOfKeys, "points": historyOfPoints, "drop": historyDropped,
+		"keys": historyOfKeys, "points": historyOfPoints, "drop": historyDropped, "percentiles": historyOfPercentiles,
 		"turns":  slowViewsTakeTurns,
 		"reload": historyReloaded, "recover beside late rows": historyRecoveredBesideLateRows,
 		"warnings": historyWarns, "warning of a load": historyWarnsALoad, "warning of a direct write": historyWarnsADirectWrite, "recover after a delete": historyRecoveredAfterDelete, "replace": historyReplaced, "late deletes": historyOfLateDeletes,
@@ -178,6 +178,19 @@ func historyByHand(w *historyWorld) {
 	w.exec("TRUNCATE TABLE t")
 	w.copyAll()
 	w.want(totals, "1")
+}
+
+func historyOfPercentiles(w *historyWorld) {
+	w.run("CREATE TABLE t (at DATETIME NOT NULL, dev INT, n INT)"+byDay+`1 PROPERTIES ("ttl" = "30d")`,
+		`CREATE MATERIALIZED VIEW v PROPERTIES ("ttl" = "199y") AS SELECT dev, percentile_approx(n, 0.5) AS p50, percentile_approx(n, 0.99) AS p99 FROM t GROUP BY ALL`,
+		"INSERT INTO t VALUES ('2020-01-01', 1, 1), ('2020-01-02', 1, 2), ('2020-01-02', 1, 2), ('2020-01-01', 2, NULL), ('2200-01-01', 1, 4), ('2200-01-01', 1, 104)",
+		`INSERT INTO t SELECT if(number % 2, '2020-01-01', '2020-01-02'), 3, number FROM numbers("number" = "10000")`)
+	for _, step := range []func(){func() {}, w.expire, w.copyAll, w.emptyBin} {
+		step()
+		w.want("SELECT dev, p50, round(p99) FROM v WHERE dev < 3 ORDER BY 1", "1,2,100", "2,NULL,NULL")
+		w.want("SELECT round(p50, -2), round(p99, -2) FROM v WHERE dev = 3", "5000,9900")
+	}
+	w.want("SELECT count(*) FROM t", "2")
 }
 
 func historyOfLateRows(w *historyWorld) {

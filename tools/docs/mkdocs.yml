@@ -125,6 +125,7 @@ nav:
           - docs/internals/format/prometheus.md
           - docs/internals/format/rowset.md
           - docs/internals/format/sets.md
+          - docs/internals/format/digest.md
           - docs/internals/format/snapshot.md
           - docs/internals/format/storage.md
           - docs/internals/format/wal.md
