@@ -10,11 +10,11 @@ import (
 func MulDecimal(a, b Int128, shift int) (v Int128, ok bool) {
 	ah, al, an := a.magnitude()
 	bh, bl, bn := b.magnitude()
-	if ah == 0 && bh == 0 && shift <= 0 && -shift < len(pow10) {
+	if bh == 0 && shift <= 0 && -shift < len(pow10) {
 		unit := pow10[-shift]
-		hi, lo := bits.Mul64(al, bl)
-		lo, carry := bits.Add64(lo, unit/2, 0)
-		return quotient(hi+carry, lo, unit, an != bn)
+		if m, fits := (uint128{ah, al}).mulAdd(bl, unit/2); fits {
+			return quotient(m, unit, an != bn)
+		}
 	}
 	n := new(big.Int).Mul(a.Big(), b.Big())
 	if shift >= 0 {
@@ -32,9 +32,11 @@ func MulDecimal(a, b Int128, shift int) (v Int128, ok bool) {
 func DivDecimal(a, b Int128, shift int) (v Int128, ok bool) {
 	ah, al, an := a.magnitude()
 	bh, bl, bn := b.magnitude()
-	if ah == 0 && bh == 0 && shift >= 0 && shift < len(pow10) {
-		hi, lo := bits.Mul64(al, pow10[shift])
-		return quotient(hi, lo, bl, an != bn)
+	if bh == 0 && max(shift, -shift) < len(pow10) {
+		m, fits := uint128{ah, al}.mulAdd(pow10[max(shift, 0)], 0)
+		if over, d := bits.Mul64(bl, pow10[max(-shift, 0)]); fits && over == 0 {
+			return quotient(m, d, an != bn)
+		}
 	}
 	n, d := a.Big(), b.Big()
 	if shift < 0 {
@@ -45,10 +47,10 @@ func DivDecimal(a, b Int128, shift int) (v Int128, ok bool) {
 	return decimalFromBig(n.Quo(n, d))
 }
 
-// quotient is hi:lo / d without its fraction, with a sign.
-func quotient(hi, lo, d uint64, neg bool) (Int128, bool) {
-	q, _ := bits.Div64(hi%d, lo, d)
-	v, ok := uint128{hi / d, q}.signed(neg)
+// quotient is m / d without its fraction, with a sign.
+func quotient(m uint128, d uint64, neg bool) (Int128, bool) {
+	q, _ := bits.Div64(m.hi%d, m.lo, d)
+	v, ok := uint128{m.hi / d, q}.signed(neg)
 	return v, ok && v.FitsDecimal(MaxDecimalPrecision)
 }
 

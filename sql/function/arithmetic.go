@@ -277,6 +277,20 @@ func exactCall(name string, l, r Value, typ value.Type) Value {
 	return e
 }
 
+// isWide reports whether x is a DECIMAL of 128 bits. The engine divides those bit by bit, which takes ten times as long as
+// our own functions do. So roundedTo and cutTo drop their digits.
+func (x Value) isWide() bool { return x.Class() == DecimalClass && x.Type.Precision > NarrowDigits }
+
+// roundedTo is a DECIMAL with fewer fraction digits, rounded half away from zero.
+func roundedTo(x Value, scale int) Value {
+	return exactCall("decimal_multiply", x, integerLiteral("1"), DecimalType(x.wholeDigits()+scale+1, scale))
+}
+
+// cutTo is a DECIMAL with fewer fraction digits, rounded toward zero.
+func cutTo(x Value, scale int) Value {
+	return exactCall("decimal_divide", x, integerLiteral("1"), DecimalType(x.wholeDigits()+scale+1, scale))
+}
+
 func asDecimal(x Value, typ value.Type) *expr.Node {
 	if x.Type == typ {
 		return x.Node

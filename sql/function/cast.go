@@ -58,7 +58,12 @@ func (t *Translator) Cast(x Value, typ value.Type) (Value, error) {
 		return fromText(x, typ), nil
 	}
 	n := t.Number(x)
-	if c := n.Class(); typ.Kind <= value.LargeInt && (c == DecimalClass || c == FloatClass) {
+	switch c, whole := n.Class(), typ.Kind <= value.LargeInt; {
+	case n.isWide() && n.Type.Scale > typ.Scale && whole:
+		n = cutTo(n, 0)
+	case n.isWide() && n.Type.Scale > typ.Scale && typ.Kind == value.Decimal:
+		n = roundedTo(n, int(typ.Scale))
+	case whole && (c == DecimalClass || c == FloatClass):
 		n.Node = expr.SQL("trunc($1)", n.Node)
 	}
 	sql := expr.SQL("TRY_CAST($1 AS $2)", n.Node, typ)

@@ -174,10 +174,15 @@ var (
 	}
 )
 
+var (
+	ceil  = whole("ceil", "$2 + CAST($1 > $2 AS TINYINT)")
+	floor = whole("floor", "$2 - CAST($1 < $2 AS TINYINT)")
+)
+
 var roundFuncs = map[string]entry{
-	"ceil":          overloaded(takes(1, 1, whole("ceil")), takes(2, 2, up.call)).monotonic(ranges.Round),
-	"ceiling":       overloaded(takes(1, 1, whole("ceil")), takes(2, 2, up.call)).monotonic(ranges.Round),
-	"floor":         overloaded(takes(1, 1, whole("floor")), takes(2, 2, down.call)).monotonic(ranges.Round),
+	"ceil":          overloaded(takes(1, 1, ceil), takes(2, 2, up.call)).monotonic(ranges.Round),
+	"ceiling":       overloaded(takes(1, 1, ceil), takes(2, 2, up.call)).monotonic(ranges.Round),
+	"floor":         overloaded(takes(1, 1, floor), takes(2, 2, down.call)).monotonic(ranges.Round),
 	"truncate":      takes(1, 2, towardZero.call),
 	"round":         takes(1, 2, round).monotonic(ranges.Round),
 	"round_bankers": takes(1, 2, halfEven.call),
@@ -193,8 +198,8 @@ func digitsArg(e Value) (int, bool) {
 }
 
 // whole is ceil or floor: integers as they are, decimals as a BIGINT if that
-// holds them.
-func whole(name string) rule {
+// holds them. ofCut computes it from the number $1 and its whole part $2.
+func whole(name string, ofCut expr.Template) rule {
 	return func(t *Translator, a []Value) (Value, error) {
 		n := t.Number(a[0])
 		switch n.Class() {
@@ -204,6 +209,9 @@ func whole(name string) rule {
 			typ := DecimalType(n.wholeDigits()+1, 0)
 			if typ.Precision <= NarrowDigits {
 				typ = BigType
+			}
+			if n.isWide() && n.Type.Scale > 0 && n.Type.Precision < value.MaxDecimalPrecision { // the comparison needs one more digit
+				return Typed(typ, "CAST("+ofCut+" AS $3)", n.Node, cutTo(n, 0).Node, typ), nil
 			}
 			return Typed(typ, "CAST($1($2) AS $3)", name, n.Node, typ), nil
 		}
@@ -220,6 +228,9 @@ func round(t *Translator, a []Value) (Value, error) {
 	}
 	switch {
 	case constant && n.Class() == DecimalClass && d >= 0 && d < int(n.Type.Scale):
+		if n.isWide() {
+			return roundedTo(n, d), nil
+		}
 		typ := DecimalType(n.wholeDigits()+d+1, d)
 		return Typed(typ, "CAST(round($1, $2) AS $3)", n.Node, d, typ), nil
 	case constant && n.Class() == FloatClass:
@@ -244,6 +255,8 @@ func (r rounding) call(t *Translator, a []Value) (Value, error) {
 	switch {
 	case constant && d >= scale:
 		return n, nil
+	case constant && d >= 0 && r == towardZero:
+		return cutTo(n, d), nil
 	case n.Class() == DecimalClass && constant:
 		typ, work = DecimalType(max(n.wholeDigits(), -d)+max(d, 0)+1, max(d, 0)), DecimalType(value.MaxDecimalPrecision, scale)
 	case n.Class() == DecimalClass:
