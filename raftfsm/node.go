@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"dorisgo/internal/batch"
 	"dorisgo/meta"
 	"dorisgo/rpc/peer"
 )
@@ -29,7 +30,7 @@ type Node struct {
 	disk      io.Closer
 	terms     chan LeaderTerm
 	// shared are the proposals that wait for the next entry.
-	shared *sharedEntries
+	shared *batch.Batcher[struct{}, sharedEntry]
 	// confirmations are the rounds of ReadIndex, readIndexes those of CatchUp.
 	confirmations, readIndexes *rounds
 	// unconfirmed is what CatalogUnconfirmed reports.
@@ -91,11 +92,12 @@ func Open(cfg Config) (*Node, error) {
 	n.fsm = newFSM(cfg.SnapshotBytes, n.fatal)
 	n.fsm.onLock = cfg.OnLock
 	n.fsm.onLevel = n.followLevel
-	n.shared = newSharedEntries()
-	n.backendIndexes = newRounds(n.ctx.Done())
+	n.shared = batch.New[struct{}](batch.Options[sharedEntry]{Run: n.submitShared, Enough: enoughCommands})
+	n.backendIndexes = newRounds(n.ctx, n.askBackends)
 	n.holder.used = make(chan struct{}, 1)
 	n.confirmed.done = make(chan struct{})
-	n.confirmations, n.readIndexes = newRounds(n.ctx.Done()), newRounds(n.ctx.Done())
+	n.confirmations = newRounds(n.ctx, n.confirmLeader)
+	n.readIndexes = newRounds(n.ctx, n.askReadIndex)
 	if err := n.start(); err != nil {
 		n.cancel()
 		n.running.Wait()
@@ -128,11 +130,9 @@ func (n *Node) start() error {
 		return errors.Join(err, n.raft.Shutdown().Error())
 	}
 	n.spawn(n.lead)
-	// Close cannot wait for it: the future that it may be waiting for fails only afterwards.
-	go n.shared.run(n.closed, func(p []*proposal) []answer { return n.submit(p, n.cfg.EnqueueBound) })
-	n.spawn(func() { n.confirmations.run(n.confirmLeader) })
-	n.spawn(func() { n.readIndexes.run(n.askReadIndex) })
-	n.spawn(func() { n.backendIndexes.run(n.askBackends) })
+	n.spawn(n.confirmations.wait)
+	n.spawn(n.readIndexes.wait)
+	n.spawn(n.backendIndexes.wait)
 	n.spawn(n.keepLease)
 	n.spawn(n.takeSnapshots)
 	n.spawn(n.hashStates)
@@ -285,7 +285,10 @@ func (n *Node) learnCluster() {
 // Close stops the node. Proposals that are under way end as Unknown. It
 // returns the context's error if raft does not stop in time.
 func (n *Node) Close(ctx context.Context) error {
-	defer n.closedOnce.Do(func() { close(n.closed) })
+	defer n.closedOnce.Do(func() {
+		close(n.closed)
+		go n.shared.Close() // an entry may still wait for a raft that has not stopped
+	})
 	n.saveCatalog(ctx)
 	n.cancel()
 	if err := wait(ctx, n.raft.Shutdown()); err != nil {

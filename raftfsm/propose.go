@@ -72,15 +72,18 @@ func (n *Node) ProposeAndBegin(ctx context.Context, c meta.Command, next *meta.B
 		ctx, cancel = context.WithTimeout(ctx, n.cfg.ProposeBound)
 		defer cancel()
 	}
-	p := &proposal{command: c, data: data, gaveUp: ctx.Done(), decided: make(chan answer, 1)}
+	p := &proposal{command: c, data: data, gaveUp: ctx.Done()}
+	var decided <-chan struct{}
 	if meta.MayShareEntry(c) {
-		n.share(p, next, level)
+		decided = n.share(p, next, level)
 	} else {
-		go n.submitAlone(ctx, p)
+		alone := make(chan struct{})
+		go n.submitAlone(ctx, p, alone)
+		decided = alone
 	}
 	select {
-	case a := <-p.decided:
-		return a.result, a.err
+	case <-decided:
+		return p.answer.result, p.answer.err
 	case <-ctx.Done():
 		err = ctx.Err()
 	case <-changed:
@@ -96,24 +99,13 @@ type proposal struct {
 	command meta.Command
 	data    []byte
 	// gaveUp is closed when nobody waits for it any more.
-	gaveUp  <-chan struct{}
-	decided chan answer // has room for the answer
+	gaveUp <-chan struct{}
+	answer answer
 }
 
-// share queues p for a shared entry, followed by next unless that is nil.
-func (n *Node) share(p *proposal, next *meta.BeginTxn, level uint32) {
-	if next != nil {
-		meta.Stamp(next, time.Now().UnixMilli())
-		if data, err := meta.EncodeCommand(next, level); err == nil { // else its own proposal gets the error
-			n.shared.add(p, &proposal{command: next, data: data, gaveUp: p.gaveUp, decided: make(chan answer, 1)})
-			return
-		}
-	}
-	n.shared.add(p)
-}
-
-// submitAlone gives a proposal an entry of its own. A change that statements must see first waits until all catalog leases have ended.
-func (n *Node) submitAlone(ctx context.Context, p *proposal) {
+// submitAlone gives a proposal an entry of its own, and closes decided when it has its answer. A change that statements
+// must see first waits until all catalog leases have ended.
+func (n *Node) submitAlone(ctx context.Context, p *proposal, decided chan<- struct{}) {
 	if meta.AffectsStatements(p.command) {
 		term, leads := n.Term(), n.IsLeader()
 		left := n.grants.suspend(term)
@@ -122,11 +114,13 @@ func (n *Node) submitAlone(ctx context.Context, p *proposal) {
 			return
 		}
 		if !leads || n.Term() != term { // another leader may have granted leases meanwhile
-			p.decided <- answer{err: n.notLeader()}
+			p.answer.err = n.notLeader()
+			close(decided)
 			return
 		}
 	}
-	p.decided <- n.submit([]*proposal{p}, n.enqueueBound(ctx))[0]
+	p.answer = n.submit([]*proposal{p}, n.enqueueBound(ctx))[0]
+	close(decided)
 }
 
 // submit gives raft one entry with the proposals, if there are any, and returns their answers.

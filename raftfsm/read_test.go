@@ -265,10 +265,9 @@ func TestTheLeaseByItself(t *testing.T) {
 // than what the caller has to see.
 func TestWhoComesLateWaitsForTheNextRound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		stop := make(chan struct{})
-		r := newRounds(stop)
+		ctx, stop := context.WithCancel(t.Context())
 		asked := uint64(0)
-		go r.run(func(strong bool) (uint64, error) {
+		r := newRounds(ctx, func(strong bool) (uint64, error) {
 			asked++
 			answer := asked
 			time.Sleep(time.Second)
@@ -291,8 +290,8 @@ func TestWhoComesLateWaitsForTheNextRound(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		close(stop)
-		synctest.Wait() // for run to end, which might else begin another round
+		stop()
+		r.wait()
 		if _, err := r.join(t.Context(), false); !doriserr.Is(err, doriserr.Stopping) {
 			t.Errorf("after the end: %v", err)
 		}

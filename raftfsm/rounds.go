@@ -2,48 +2,49 @@ package raftfsm
 
 import (
 	"context"
-	"sync"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/batch"
 )
 
 // rounds has callers share a question. Its answer may be older than a caller who comes
 // while it is asked, so that one waits for the next round. It is safe for concurrent
 // use.
 type rounds struct {
-	stop <-chan struct{}
-	// wanted has room for one: a round that nobody has begun.
-	wanted chan struct{}
-
-	mu   sync.Mutex
-	next *round // nil while nobody waits for one
+	stop    <-chan struct{}
+	batches *batch.Batcher[struct{}, round]
 }
 
-// round is one question, and who waits for its answer.
+// round is one question, and its answer.
 type round struct {
-	strong bool          // somebody wants the leader to prove that it leads
-	done   chan struct{} // closed when index and err are there
+	strong bool // somebody wants the leader to prove that it leads
 	index  uint64
 	err    error
 }
 
-func newRounds(stop <-chan struct{}) *rounds {
-	return &rounds{stop: stop, wanted: make(chan struct{}, 1)}
+// newRounds returns rounds that call ask until ctx ends. ask must have a bound of its own.
+func newRounds(ctx context.Context, ask func(strong bool) (uint64, error)) *rounds {
+	return &rounds{stop: ctx.Done(), batches: batch.New[struct{}](batch.Options[round]{Run: func(r *round) {
+		if ctx.Err() != nil {
+			r.err = stopping()
+			return
+		}
+		r.index, r.err = ask(r.strong)
+	}})}
 }
 
 // join waits for the answer to a question that is asked from now on.
 func (r *rounds) join(ctx context.Context, strong bool) (uint64, error) {
-	r.mu.Lock()
-	if r.next == nil {
-		r.next = &round{done: make(chan struct{})}
-		r.wanted <- struct{}{}
+	b, first := r.batches.Join(struct{}{}, func(next *round) bool {
+		next.strong = next.strong || strong
+		return true
+	})
+	if first {
+		r.batches.Go(b)
 	}
-	mine := r.next
-	mine.strong = mine.strong || strong
-	r.mu.Unlock()
 	select {
-	case <-mine.done:
-		return mine.index, mine.err
+	case <-b.Done():
+		return b.Value.index, b.Value.err
 	case <-ctx.Done():
 		return 0, doriserr.Wrap(doriserr.KindOf(ctx.Err()), ctx.Err(), "no answer")
 	case <-r.stop:
@@ -51,19 +52,8 @@ func (r *rounds) join(ctx context.Context, strong bool) (uint64, error) {
 	}
 }
 
-// run asks, one question after the other, until stop. ask must have a bound of its own.
-func (r *rounds) run(ask func(strong bool) (uint64, error)) {
-	for {
-		select {
-		case <-r.stop:
-			return
-		case <-r.wanted:
-		}
-		r.mu.Lock()
-		now := r.next
-		r.next = nil
-		r.mu.Unlock()
-		now.index, now.err = ask(now.strong)
-		close(now.done)
-	}
+// wait returns once the rounds have been stopped, and the last one has ended.
+func (r *rounds) wait() {
+	<-r.stop
+	r.batches.Close()
 }

@@ -1,9 +1,10 @@
 package raftfsm
 
 import (
-	"sync"
+	"context"
+	"time"
 
-	"dorisgo/internal/pace"
+	"dorisgo/meta"
 )
 
 // maxSharedBytes is the size at which an entry takes no further command.
@@ -12,71 +13,55 @@ const maxSharedBytes = 256 << 10
 // enoughCommands make the share of each in an entry's cost small.
 const enoughCommands = 16
 
-// sharedEntries gathers the proposals that come while an entry is under way into the next one. So
-// entries grow with the load, and their number follows the speed of the log. It is safe for concurrent use.
-type sharedEntries struct {
-	mu       sync.Mutex
-	waiting  []*proposal
-	wake     chan struct{}
-	gatherer pace.Gatherer
+// sharedEntry has the proposals that came while the entry before it was under way. So
+// entries grow with the load, and their number follows the speed of the log.
+type sharedEntry struct {
+	proposals []*proposal
+	bytes     int
 }
 
-func newSharedEntries() *sharedEntries {
-	return &sharedEntries{wake: make(chan struct{}, 1), gatherer: pace.Gatherer{Enough: enoughCommands}}
-}
-
-// add queues the proposals of one caller, which stay next to each other.
-func (s *sharedEntries) add(proposals ...*proposal) {
-	s.mu.Lock()
-	for _, p := range proposals {
-		s.waiting = append(s.waiting, p)
-		s.gatherer.Arrive()
-	}
-	s.mu.Unlock()
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
-}
-
-// run calls submit with the proposals of one entry after another, until stop is closed.
-func (s *sharedEntries) run(stop <-chan struct{}, submit func([]*proposal) []answer) {
-	for {
-		select {
-		case <-stop:
-			return
-		case <-s.wake:
-		}
-		for !s.idle() {
-			s.gatherer.Await()
-			entry, taken := s.next()
-			answers := submit(entry)
-			s.gatherer.Done(taken)
-			for i, p := range entry {
-				p.decided <- answers[i]
-			}
+// share queues p for a shared entry, followed by next unless that is nil. The channel is closed when p has its answer.
+func (n *Node) share(p *proposal, next *meta.BeginTxn, level uint32) <-chan struct{} {
+	var follower *proposal
+	if next != nil {
+		meta.Stamp(next, time.Now().UnixMilli())
+		if data, err := meta.EncodeCommand(next, level); err == nil { // else its own proposal gets the error
+			follower = &proposal{command: next, data: data, gaveUp: p.gaveUp}
 		}
 	}
+	b, first := n.shared.Join(struct{}{}, func(e *sharedEntry) bool {
+		if e.bytes >= maxSharedBytes {
+			return false
+		}
+		e.add(p)
+		if follower != nil {
+			e.add(follower)
+		}
+		return true
+	})
+	if first {
+		n.shared.Go(b)
+	}
+	return b.Done()
 }
 
-func (s *sharedEntries) idle() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return len(s.waiting) == 0
+func (e *sharedEntry) add(p *proposal) {
+	e.proposals = append(e.proposals, p)
+	e.bytes += len(p.data)
 }
 
-// next takes the proposals of the next entry, and drops those that nobody waits for. taken counts both.
-func (s *sharedEntries) next() (entry []*proposal, taken int) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for size := 0; len(s.waiting) > 0 && size < maxSharedBytes; taken++ {
-		p := s.waiting[0]
-		s.waiting[0], s.waiting = nil, s.waiting[1:]
+// submitShared submits the proposals that somebody still waits for.
+func (n *Node) submitShared(e *sharedEntry) {
+	wanted := e.proposals[:0]
+	for _, p := range e.proposals {
 		select {
 		case <-p.gaveUp:
+			p.answer.err = n.raftError(context.Canceled, meta.CommandName(p.command))
 		default:
-			entry, size = append(entry, p), size+len(p.data)
+			wanted = append(wanted, p)
 		}
 	}
-	return entry, taken
+	for i, a := range n.submit(wanted, n.cfg.EnqueueBound) {
+		wanted[i].answer = a
+	}
 }

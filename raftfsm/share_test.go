@@ -3,6 +3,7 @@ package raftfsm
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"dorisgo/doriserr"
 	"dorisgo/meta"
 )
 
@@ -50,20 +52,33 @@ func TestCommandsShareEntries(t *testing.T) {
 	})
 }
 
+// Behind an entry that is under way, four commands of half the limit each wait, and the caller of a fifth gives up.
 func TestSharedEntriesAreBounded(t *testing.T) {
-	ended, cancel := context.WithCancel(t.Context())
-	cancel()
-	s := newSharedEntries()
-	s.add(&proposal{gaveUp: ended.Done()})
-	for range 3 {
-		s.add(&proposal{data: make([]byte, maxSharedBytes/2)})
-	}
-	for _, want := range []int{2, 1, 0} {
-		got, _ := s.next()
-		if len(got) != want {
-			t.Errorf("an entry of %d proposals, want %d", len(got), want)
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(t, 1, func(c *Config) {
+			c.Memory = &Memory{Log: slowLog{raft.NewInmemStore()}, Snapshots: raft.NewInmemSnapshotStore()}
+		})
+		defer g.close(t)
+		time.Sleep(time.Second)
+		n, before := g.nodes[0], g.nodes[0].LastIndex()
+		hasty, giveUp := context.WithCancel(t.Context())
+		var wg sync.WaitGroup
+		for id, ctx := range append(slices.Repeat([]context.Context{t.Context()}, 5), hasty) {
+			wg.Go(func() {
+				_, err := n.Propose(ctx, &meta.AbortTxn{TxnID: int64(id), Reason: strings.Repeat("x", maxSharedBytes/2)})
+				if doriserr.Is(err, doriserr.Unknown) != (ctx == hasty) {
+					t.Errorf("the abort of %d got %v", id, err)
+				}
+			})
+			synctest.Wait()
 		}
-	}
+		giveUp()
+		wg.Wait()
+		time.Sleep(10 * time.Millisecond)
+		if got := n.LastIndex() - before; got != 3 {
+			t.Errorf("%d entries, want 3", got)
+		}
+	})
 }
 
 // A begin follows a command in its entry, whatever becomes of that command. It gets no entry of its own.

@@ -114,7 +114,7 @@ func (p *tablePart) runLoad(ctx context.Context, mode meta.CommitMode) error {
 	switch {
 	case err != nil:
 	case ctx.Err() == nil && p.mayShare(mode):
-		err = p.s.sharer.run(ctx, d, mode)
+		err = d.runShared(ctx, mode)
 	default:
 		err = d.runAlone(ctx)
 	}

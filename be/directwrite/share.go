@@ -3,11 +3,10 @@ package directwrite
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"dorisgo/be/ingest"
-	"dorisgo/internal/pace"
+	"dorisgo/internal/batch"
 	"dorisgo/meta"
 )
 
@@ -29,39 +28,27 @@ const (
 	enoughParts = 32
 )
 
-// queueKey is what the parts of a batch have in common. A table gets a new *meta.Table when it changes.
-type queueKey struct {
+// batchKey is what the parts of a batch have in common. A table gets a new *meta.Table when it changes.
+type batchKey struct {
 	table              *meta.Table
 	db, user, protocol string
 	mode               meta.CommitMode
 }
 
-// queue lets the batches of one key take turns. It exists only while one has the turn, so a lone sender never waits.
-type queue struct {
-	key      queueKey
-	gatherer pace.Gatherer
-	// open is the batch that parts can join, or nil.
-	open *batch
-}
-
-// batch is run by the goroutine of its first part.
-type batch struct {
-	queue   *queue
+// sharedLoad is a batch of parts. The goroutine of the first one runs it.
+type sharedLoad struct {
 	members []ingest.Member
 	// parts has the Source of each member, and requests its context.
 	parts    []*partSource
 	requests []context.Context
 	bytes    int
-	// turn is closed when the batch may begin, and done when handled and err have the results of ingest.RunShared.
-	turn, done chan struct{}
-	handled    bool
-	err        error
+	// handled and err are the results of ingest.RunShared.
+	handled bool
+	err     error
 }
 
-// sharer has the queues. It is safe for concurrent use.
-type sharer struct {
-	mu     sync.Mutex
-	queues map[queueKey]*queue
+func newBatches() *batch.Batcher[batchKey, sharedLoad] {
+	return batch.New[batchKey](batch.Options[sharedLoad]{Run: (*sharedLoad).run, Enough: enoughParts, MaxTurn: maxTurn, RefuseIfFull: true})
 }
 
 // mayShare reports whether the part's first load is a small one that treats each row by itself. A part that is
@@ -82,90 +69,47 @@ func (p *tablePart) mayShare(mode meta.CommitMode) bool {
 	return !slices.ContainsFunc(p.rows, isBad) && !slices.ContainsFunc(p.key.Columns, isStamped) && p.newGuard() == nil
 }
 
-// run stores a part that may share, with others or alone.
-func (s *sharer) run(ctx context.Context, d *partSource, mode meta.CommitMode) error {
-	b, first := s.join(ctx, d, queueKey{d.stored, d.head.Db, d.head.User, d.head.Protocol, mode})
+// runShared stores a part that may share, with others or alone.
+func (d *partSource) runShared(ctx context.Context, mode meta.CommitMode) error {
+	size, limit := d.convertedBytes(), min(maxBatchBytes, int(d.stored.Props.GroupCommitDataBytes)/2)
+	b, first := d.s.batches.Join(batchKey{d.stored, d.head.Db, d.head.User, d.head.Protocol, mode}, func(l *sharedLoad) bool {
+		if len(l.parts) > 0 && l.bytes+size > limit {
+			return false
+		}
+		l.members = append(l.members, ingest.Member{Load: &d.load, Source: d})
+		l.parts = append(l.parts, d)
+		l.requests = append(l.requests, ctx)
+		l.bytes += size
+		return true
+	})
 	if b == nil {
 		return d.runAlone(ctx)
 	}
 	if first {
-		s.lead(ctx, b, d)
+		b.Run()
 	}
-	<-b.done // even after ctx has ended, since the batch reads the request's memory
-	if b.handled {
-		return b.err
+	<-b.Done() // even after ctx has ended, since the batch reads the request's memory
+	if b.Value.handled {
+		return b.Value.err
 	}
 	return d.runAlone(ctx)
 }
 
-// join adds a part to the open batch of a key. It returns nil if that batch is full.
-func (s *sharer) join(ctx context.Context, d *partSource, key queueKey) (b *batch, first bool) {
-	size := d.convertedBytes()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	q, busy := s.queues[key]
-	if !busy {
-		q = &queue{key: key, gatherer: pace.Gatherer{Enough: enoughParts}}
-		s.queues[key] = q
-	}
-	first = q.open == nil
-	if first {
-		q.open = &batch{queue: q, turn: make(chan struct{}), done: make(chan struct{})}
-	} else if q.open.bytes+size > min(maxBatchBytes, int(key.table.Props.GroupCommitDataBytes)/2) {
-		return nil, false
-	}
-	b = q.open
-	if !busy {
-		close(b.turn)
-	}
-	b.members = append(b.members, ingest.Member{Load: &d.load, Source: d})
-	b.parts = append(b.parts, d)
-	b.requests = append(b.requests, ctx)
-	b.bytes += size
-	q.gatherer.Arrive()
-	return b, first
-}
-
-// lead waits for the turn of a batch whose first part is d, and runs the batch.
-func (s *sharer) lead(ctx context.Context, b *batch, d *partSource) {
-	defer close(b.done)
-	<-b.turn
-	b.queue.gatherer.Await()
-	s.mu.Lock()
-	b.queue.open = nil
-	s.mu.Unlock()
-	overdue := time.AfterFunc(maxTurn, func() { s.passTurn(b) })
-	defer func() {
-		if hasTurn := overdue.Stop(); hasTurn {
-			s.passTurn(b)
-		}
-	}()
-	if len(b.members) == 1 {
-		b.handled, b.err = true, d.runAlone(ctx)
+func (l *sharedLoad) run() {
+	first := l.parts[0]
+	if len(l.parts) == 1 {
+		l.handled, l.err = true, first.runAlone(l.requests[0])
 		return
 	}
-	ctx, cancel := untilAllEnd(ctx, b.requests)
+	ctx, cancel := untilAllEnd(l.requests[0], l.requests)
 	defer cancel()
-	defer d.borrowMapping()()
-	b.handled, b.err = ingest.RunShared(ctx, b.queue.key.table, b.members)
-	if !b.handled {
+	defer first.borrowMapping()()
+	l.handled, l.err = ingest.RunShared(ctx, first.stored, l.members)
+	if !l.handled {
 		// If each part did this for itself, a late one could forget a key that an earlier one has stored by then.
-		for _, part := range slices.Backward(b.parts) {
+		for _, part := range slices.Backward(l.parts) {
 			part.rewind()
 		}
-	}
-}
-
-// passTurn lets the batch after b begin, or forgets the queue if there is none.
-func (s *sharer) passTurn(b *batch) {
-	q := b.queue
-	q.gatherer.Done(len(b.members))
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if q.open != nil {
-		close(q.open.turn)
-	} else {
-		delete(s.queues, q.key)
 	}
 }
 

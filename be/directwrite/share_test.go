@@ -134,8 +134,8 @@ func (s *slowStore) send(senders ...sender) []answer {
 	}
 	requests.Wait()
 	synctest.Wait()
-	if held := pipeline.Memory.Held() + pipeline.Bodies.Held(); held != 0 || len(service.sharer.queues) != 0 {
-		s.t.Errorf("%d bytes and %d queues are left", held, len(service.sharer.queues))
+	if held := pipeline.Memory.Held() + pipeline.Bodies.Held(); held != 0 {
+		s.t.Errorf("%d bytes are left", held)
 	}
 	return answers
 }

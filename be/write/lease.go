@@ -7,11 +7,13 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dorisgo/be/sink"
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/internal/batch"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -157,33 +159,35 @@ type Compute func(context.Context, *Round) (*block.Block, RowsByKey, error)
 
 // change is one call of Leases.Run. Its tx and err are set before done is closed.
 type change struct {
+	ctx     context.Context //nolint:containedctx // another call's goroutine may run the change
+	table   *meta.Table
 	compute Compute
 	// token is the sender's, or zero. A change that has one shares no round.
 	token txn.Token
+	// taken is set by the round that runs the change, or by its caller who leaves, whichever is first.
+	taken atomic.Bool
 	tx    sink.Txn
 	err   error
 	done  chan struct{}
 }
 
-// Leases runs changes under table leases. It is safe for concurrent use, once Writer is set.
+func (c *change) take() bool { return !c.taken.Swap(true) }
+
+// Leases runs changes under table leases. It is safe for concurrent use.
 type Leases struct {
-	Writer *Writer
-	mu     sync.Mutex
-	queues map[txn.Use]*changeQueue
+	w       *Writer
+	batches *batch.Batcher[txn.Use, []*change]
 }
 
-// changeQueue has the changes for one schema of a table. Leases.mu guards it.
-type changeQueue struct {
-	waiting []*change
-	// users counts the calls of Run. The call that has sent to turn leads a round.
-	users int
-	turn  chan struct{}
+// NewLeases returns Leases that commit through w.
+func NewLeases(w *Writer) *Leases {
+	return &Leases{w: w, batches: batch.New[txn.Use](batch.Options[[]*change]{Run: w.runChanges})}
 }
 
 // Run returns once the rows that compute makes for t are committed, or have failed. If an earlier commit has the token, it returns that one.
 func (ls *Leases) Run(ctx context.Context, t *meta.Table, token txn.Token, compute Compute) (sink.Txn, error) {
 	if token.Key != 0 {
-		stored, _, err := ls.Writer.Sink.CheckToken(ctx, t.ID, token)
+		stored, _, err := ls.w.Sink.CheckToken(ctx, t.ID, token)
 		if err != nil {
 			return sink.Txn{}, err
 		}
@@ -191,81 +195,55 @@ func (ls *Leases) Run(ctx context.Context, t *meta.Table, token txn.Token, compu
 			return sink.Txn{ID: stored.TxnID, Label: stored.Label}, nil
 		}
 	}
-	use, c := txn.Use{TableID: t.ID, SchemaVersion: t.SchemaVersion}, &change{compute: compute, token: token, done: make(chan struct{})}
-	q := ls.join(use, c)
-	defer ls.leave(use)
-	for {
-		select {
-		case <-c.done:
-			return c.tx, c.err
-		case <-ctx.Done():
-			if queued := ls.take(q, c); queued {
-				return sink.Txn{}, ctx.Err()
-			}
-			<-c.done
-			return c.tx, c.err
-		case q.turn <- struct{}{}:
-			ls.lead(ctx, t, q, c)
+	c := &change{ctx: ctx, table: t, compute: compute, token: token, done: make(chan struct{})}
+	b, first := ls.batches.Join(txn.Use{TableID: t.ID, SchemaVersion: t.SchemaVersion}, func(changes *[]*change) bool {
+		*changes = append(*changes, c)
+		return true
+	})
+	if first && b.Queued() {
+		go b.Run() // so that this caller can leave too. It runs no round unless one of its callers waits for that
+	} else if first {
+		b.Run()
+	}
+	select {
+	case <-c.done:
+	case <-ctx.Done():
+		if withdrawn := c.take(); withdrawn {
+			return sink.Txn{}, ctx.Err()
+		}
+		<-c.done
+	}
+	return c.tx, c.err
+}
+
+// runChanges runs a batch in as few rounds as it can. A change that came after the lease was asked for could miss async
+// rows that were acknowledged in between, so it waits for the next batch.
+func (w *Writer) runChanges(changes *[]*change) {
+	for i, c := range *changes {
+		if waits := c.take(); waits {
+			w.runRound(c, (*changes)[i+1:])
 		}
 	}
 }
 
-func (ls *Leases) join(use txn.Use, c *change) *changeQueue {
-	ls.mu.Lock()
-	defer ls.mu.Unlock()
-	if ls.queues == nil {
-		ls.queues = map[txn.Use]*changeQueue{}
-	}
-	q := ls.queues[use]
-	if q == nil {
-		q = &changeQueue{turn: make(chan struct{}, 1)}
-		ls.queues[use] = q
-	}
-	q.waiting, q.users = append(q.waiting, c), q.users+1
-	return q
-}
-
-func (ls *Leases) leave(use txn.Use) {
-	ls.mu.Lock()
-	defer ls.mu.Unlock()
-	ls.queues[use].users--
-	if ls.queues[use].users == 0 {
-		delete(ls.queues, use)
-	}
-}
-
-// take removes a change from the queue, and reports whether the change was there.
-func (ls *Leases) take(q *changeQueue, c *change) bool {
-	ls.mu.Lock()
-	defer ls.mu.Unlock()
-	before := len(q.waiting)
-	q.waiting = slices.DeleteFunc(q.waiting, func(other *change) bool { return other == c })
-	return len(q.waiting) < before
-}
-
-// lead runs a round, unless another round has taken the caller's own change, and then gives up the turn.
-func (ls *Leases) lead(ctx context.Context, t *meta.Table, q *changeQueue, own *change) {
-	defer func() { <-q.turn }()
-	if queued := ls.take(q, own); !queued {
-		return
-	}
-	// A change that comes after the lease was asked for could miss async rows that were acknowledged in between.
-	ls.mu.Lock()
-	others := slices.DeleteFunc(slices.Clone(q.waiting), func(c *change) bool { return own.token.Key != 0 || c.token.Key != 0 })
-	ls.mu.Unlock()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), roundTime) // the clients of the other changes still wait
+// runRound runs a change, and those of the others that may share its commit.
+func (w *Writer) runRound(own *change, others []*change) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(own.ctx), roundTime) // the clients of the other changes still wait
 	defer cancel()
-	r, changes := &Round{Written: RowsByKey{}, w: ls.Writer, table: t}, []*change{own}
-	tx, err := ls.Writer.commitRound(ctx, r, func(ctx context.Context) *block.Block {
-		rows := block.New(t.Types())
+	r, changes := &Round{Written: RowsByKey{}, w: w, table: own.table}, []*change{own}
+	tx, err := w.commitRound(ctx, r, func(ctx context.Context) *block.Block {
+		rows := block.New(own.table.Types())
 		r.apply(ctx, own, rows)
 		if own.err == nil {
 			r.token = own.token
 		}
-		for i := 0; i < len(others) && rows.Bytes() < roundBytes; i++ {
-			if queued := ls.take(q, others[i]); queued {
-				changes = append(changes, others[i])
-				r.apply(ctx, others[i], rows)
+		for _, c := range others {
+			if own.token.Key != 0 || rows.Bytes() >= roundBytes {
+				break
+			}
+			if shares := c.token.Key == 0 && c.take(); shares {
+				changes = append(changes, c)
+				r.apply(ctx, c, rows)
 			}
 		}
 		return rows

@@ -28,7 +28,7 @@ func (w *Writer) shareOrBegin(ctx context.Context, t *meta.Table, r *fepb.BeginR
 	var failed groupcommit.FailedDraft
 	start := time.Now()
 	if ready := w.prepareMember(ctx, t, r, m); ready {
-		tx, out, failed = w.sharer.commit(ctx, m)
+		tx, out, failed = w.joinDraft(ctx, m)
 	}
 	if !tx.Committed {
 		var err error

@@ -8,7 +8,6 @@ import (
 	"dorisgo/be/sink"
 	"dorisgo/doriserr"
 	"dorisgo/load"
-	"dorisgo/meta"
 )
 
 // Each row of a partial update says which columns it omits, so the rows of several loads can form one draft. What each
@@ -23,8 +22,9 @@ const (
 	leftOut = -1
 )
 
-// commitDraft is a sendDraft.
-func (w *Writer) commitDraft(ctx context.Context, t *meta.Table, d *draft) (sink.Txn, sink.Outcome, error) {
+// commitDraft writes and commits a draft.
+func (w *Writer) commitDraft(ctx context.Context, d *draft) (sink.Txn, sink.Outcome, error) {
+	t := d.table
 	if len(d.updates) > 0 {
 		u := w.newPartialUpdate(w.Tables.Catalog.Placed(ctx, t, 0), &load.Partial{})
 		u.txnID, u.epoch = w.underWay.drafts.Add(-1), t.Epoch

@@ -12,6 +12,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
 	"dorisgo/internal/autoid"
+	"dorisgo/internal/batch"
 	"dorisgo/internal/pulse"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -49,8 +50,10 @@ type Options struct {
 // Writer stores blocks, in a group or in a transaction of their own. It is safe for concurrent use.
 type Writer struct {
 	Options
-	aborter      *aborter
-	sharer       *sharer
+	aborter *aborter
+	drafts  *batch.Batcher[draftKey, draft]
+	// endDrafts cancels those that are under way.
+	endDrafts    context.CancelFunc
 	ids          autoid.Filler
 	underWay     updatesUnderWay
 	forwardRates loadRates
@@ -65,8 +68,9 @@ func NewWriter(o Options) *Writer {
 		o.Pulse = &pulse.Tables{}
 	}
 	a := &aborter{sink: o.Sink, log: o.Logger, wake: make(chan struct{}, 1)}
-	w := &Writer{Options: o, aborter: a, ids: autoid.Filler{Take: o.Sink.TakeIDs}}
-	w.sharer = newSharer(w.commitDraft, o.Pulse)
+	ctx, cancel := context.WithCancel(context.Background()) // a draft outlives the loads that leave it
+	w := &Writer{Options: o, aborter: a, ids: autoid.Filler{Take: o.Sink.TakeIDs}, endDrafts: cancel}
+	w.drafts = w.newDrafts(ctx)
 	return w
 }
 
@@ -74,7 +78,9 @@ func NewWriter(o Options) *Writer {
 func (w *Writer) Run(ctx context.Context) {
 	var aborts sync.WaitGroup
 	aborts.Go(func() { w.aborter.run(ctx) })
-	w.sharer.run(ctx)
+	<-ctx.Done()
+	w.endDrafts()
+	w.drafts.Close()
 	aborts.Wait()
 }
 

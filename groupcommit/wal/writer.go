@@ -8,8 +8,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"dorisgo/internal/batch"
 	"dorisgo/internal/buffer"
-	"dorisgo/internal/pace"
 )
 
 const (
@@ -61,7 +61,7 @@ type Writer struct {
 
 	wake     chan struct{}
 	finished chan struct{}
-	gatherer pace.Gatherer
+	gatherer batch.Gatherer
 }
 
 // hooks are called by the goroutine that writes. Each may be nil.
@@ -78,7 +78,7 @@ func (h *hooks) isCopy() bool { return h.stored != nil }
 func newWriter(m *Manager, d *dir, h *Header, file *openFile, f vfs.File, off, end int64, seed uint32, hooks hooks) *Writer {
 	w := &Writer{
 		m: m, header: h, dir: d, path: file.info.Path, file: file, f: f, seed: seed, before: seed, off: off, end: end, hooks: hooks,
-		wake: make(chan struct{}, 1), finished: make(chan struct{}), gatherer: pace.Gatherer{Enough: enoughRecords},
+		wake: make(chan struct{}, 1), finished: make(chan struct{}), gatherer: batch.Gatherer{Enough: enoughRecords},
 	}
 	w.padding.Store(end - off)
 	if hooks.mirror == nil && !hooks.isCopy() {

@@ -63,13 +63,7 @@ var mutations = []mutation{
 	{"linearizable-reads: who starts is silent", "raftfsm/transport.go", `retry.Sleep(ctx, silence)`, `retry.Sleep(ctx, 0*silence)`, "raftfsm", "TestARestartedMemberIsSilent"},
 	{"linearizable-reads: labels over HTTP need a proof", "fe/access/catalog.go", `c.CatchUp(ctx, true)`, `c.CatchUp(ctx, false)`, "fe/exec", "TestWhatNeedsTheCluster"},
 	{"linearizable-reads: labels in statements do", "fe/access/user.go", `u.Catalog.CatchUp(ctx, true)`, `u.Catalog.CatchUp(ctx, false)`, "fe/exec", "TestWhatNeedsTheCluster"},
-	{"linearizable-reads: a question serves those who waited", "raftfsm/rounds.go", `		r.next = nil
-		r.mu.Unlock()
-		now.index, now.err = ask(now.strong)`, `		r.mu.Unlock()
-		now.index, now.err = ask(now.strong)
-		r.mu.Lock()
-		r.next = nil
-		r.mu.Unlock()`, "raftfsm", "TestWhoComesLateWaitsForTheNextRound"},
+	{"linearizable-reads: a question serves those who waited", "internal/batch/batch.go", `	b.seal()`, `	defer b.seal()`, "raftfsm", "TestWhoComesLateWaitsForTheNextRound"},
 	{"linearizable-reads: the index changes with the state", "raftfsm/fsm.go", `		f.applied.Store(last)
 	}
 	catalog := f.state.CatalogIndex()

@@ -1,5 +1,5 @@
 // Package pace slows down writes that leave something in memory for a while, so that all of it fits, and writes that
-// outrun a replica. It also delays an fsync for a moment, so that more writes share it.
+// outrun a replica.
 package pace
 
 import (

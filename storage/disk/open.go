@@ -40,9 +40,7 @@ func Open(ctx context.Context, path string, o Options) (r *Root, err error) {
 	r = &Root{Path: path, FS: o.FS, Log: o.Logger, opts: o}
 	r.dur.wake = make(chan struct{}, 1)
 	r.stall.turn, r.stall.wake = make(chan struct{}, 1), make(chan struct{}, 1)
-	if !o.SyncAtOnce {
-		r.shared.gatherer.Enough = enoughWrites
-	}
+	r.shared = r.newSharedWrites()
 	r.patientFS = waitingFS{r.FS, r.awaitRoom}
 	r.options = r.pebbleOptions()
 	// Pebble does not watch a file system that it is given. One in memory needs no watching.

@@ -21,6 +21,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/batch"
 	"dorisgo/storage/record"
 )
 
@@ -76,7 +77,7 @@ type Root struct {
 	watcher   io.Closer
 	lock      io.Closer
 	dur       durability
-	shared    sharedWrites
+	shared    *batch.Batcher[struct{}, sharedWrite]
 	// options are those of DB.
 	options *pebble.Options
 

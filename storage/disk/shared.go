@@ -2,11 +2,10 @@ package disk
 
 import (
 	"errors"
-	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"dorisgo/internal/pace"
+	"dorisgo/internal/batch"
 	"dorisgo/storage/record"
 )
 
@@ -17,21 +16,22 @@ const (
 	enoughWrites = 16
 )
 
-// sharedWrites commits the small batches of concurrent loads in rounds of one fsync. Pebble would
+// sharedWrite is the small batches of concurrent loads, which share an fsync. Pebble would
 // begin one as soon as the first batch is there.
-type sharedWrites struct {
-	gatherer pace.Gatherer
-
-	mu sync.Mutex
-	// open takes batches, and last is the newest round that does not. Either may be nil.
-	open, last *round
+type sharedWrite struct {
+	batches []*pebble.Batch
+	err     error
 }
 
-// round is committed by the writer of its first batch.
-type round struct {
-	batches []*pebble.Batch
-	done    chan struct{}
-	err     error
+func (r *Root) newSharedWrites() *batch.Batcher[struct{}, sharedWrite] {
+	o := batch.Options[sharedWrite]{Run: func(w *sharedWrite) {
+		w.err = errRoundPanicked
+		w.err = r.applyAll(w.batches)
+	}}
+	if !r.opts.SyncAtOnce {
+		o.Enough = enoughWrites
+	}
+	return batch.New[struct{}](o)
 }
 
 // WriteShared is WriteSync for the rows of a load. It may wait a moment for other loads, so the
@@ -45,37 +45,15 @@ func (r *Root) applyShared(b *pebble.Batch) error {
 	if b.Empty() || b.Len() > smallWriteBytes {
 		return r.applySync(b)
 	}
-	s := &r.shared
-	s.mu.Lock()
-	first := s.open == nil
+	shared, first := r.shared.Join(struct{}{}, func(w *sharedWrite) bool {
+		w.batches = append(w.batches, b)
+		return true
+	})
 	if first {
-		s.open = &round{done: make(chan struct{})}
+		shared.Run()
 	}
-	mine, before := s.open, s.last
-	mine.batches = append(mine.batches, b)
-	s.gatherer.Arrive()
-	s.mu.Unlock()
-	if first {
-		r.commitRound(mine, before)
-	}
-	<-mine.done
-	return mine.err
-}
-
-func (r *Root) commitRound(mine, before *round) {
-	s := &r.shared
-	if before != nil {
-		<-before.done
-	}
-	s.gatherer.Await()
-	s.mu.Lock()
-	s.open, s.last = nil, mine
-	s.mu.Unlock()
-
-	mine.err = errRoundPanicked
-	defer close(mine.done)
-	defer s.gatherer.Done(len(mine.batches))
-	mine.err = r.applyAll(mine.batches)
+	<-shared.Done()
+	return shared.Value.err
 }
 
 // errRoundPanicked is for the others, since a load survives a panic.
