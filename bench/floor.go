@@ -25,8 +25,8 @@ var Floor = &Peer{
 		if err != nil {
 			return err
 		}
-		s.Target.driver = &floorDriver{mysql: loopback(p.ready["mysql"]), http: loopback(p.ready["http"])}
-		s.Target.Metrics = []string{loopback(p.ready["http"])}
+		s.Target.driver = &floorDriver{mysql: loopback(p.Field("mysql")), http: loopback(p.Field("http"))}
+		s.Target.Metrics = []string{loopback(p.Field("http"))}
 		return nil
 	},
 }

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"dorisgo/internal/launch"
 	"dorisgo/internal/retry"
 )
 
@@ -121,28 +122,21 @@ func (s *Server) Prepare(ctx context.Context, program, tool string, args ...stri
 // Serve starts a program that does not say when it is ready, and asks until it is.
 func (s *Server) Serve(ctx context.Context, end syscall.Signal, ready func(context.Context) error, program string, args ...string) error {
 	name := filepath.Base(program)
-	logs, err := os.Create(filepath.Join(s.dir, fmt.Sprintf("%s-%d.log", name, len(s.procs))))
+	cmd := exec.Command(program, args...) //nolint:noctx // stopped by Stop
+	cmd.Dir, cmd.SysProcAttr = s.dir, s.account
+	p, err := s.add(cmd, name, end)
 	if err != nil {
 		return err
 	}
-	defer logs.Close()
-	cmd := exec.Command(program, args...) //nolint:noctx // stopped by Stop
-	cmd.Dir, cmd.SysProcAttr, cmd.Stdout, cmd.Stderr = s.dir, s.account, logs, logs
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	p := &process{name: name, cmd: cmd, end: end, exited: make(chan error, 1)}
-	s.procs = append(s.procs, p)
-	go func() { p.exited <- cmd.Wait() }()
 	for deadline := time.Now().Add(startTimeout); retry.Sleep(ctx, 50*time.Millisecond); {
-		if len(p.exited) > 0 {
-			return fmt.Errorf("%s ended: %s", name, tail(logs.Name()))
+		if !p.Runs() {
+			return fmt.Errorf("%s ended: %s", name, p.Tail(20))
 		}
 		if err = ready(ctx); err == nil {
 			return nil
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("%s is not ready after %s (%w): %s", name, startTimeout, err, tail(logs.Name()))
+			return fmt.Errorf("%s is not ready after %s (%w): %s", name, startTimeout, err, p.Tail(20))
 		}
 	}
 	return ctx.Err()
@@ -165,12 +159,11 @@ func freePort(ctx context.Context) (string, error) {
 // FreePorts returns n different ones.
 func FreePorts(ctx context.Context, n int) (ports []string, err error) {
 	for range n {
-		l, port, err := listen(ctx)
+		port, err := launch.FreePort(ctx)
 		if err != nil {
 			return nil, err
 		}
-		defer l.Close()
-		ports = append(ports, port)
+		ports = append(ports, strconv.Itoa(port))
 	}
 	return ports, nil
 }

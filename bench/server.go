@@ -1,12 +1,10 @@
 package bench
 
 import (
-	"bufio"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -15,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"dorisgo/internal/launch"
 )
 
 // Server is a dorisgo or a peer, of one or more processes, that a measurement started
@@ -51,8 +51,8 @@ func StartStandalone(ctx context.Context, binary string, sets []string) (*Server
 		if err != nil {
 			return err
 		}
-		s.Target.Login.Addr = loopback(p.ready["mysql"])
-		s.Target.HTTP, s.Target.Frontend = loopback(p.ready["be_http"]), loopback(p.ready["fe_http"])
+		s.Target.Login.Addr = loopback(p.Field("mysql"))
+		s.Target.HTTP, s.Target.Frontend = loopback(p.Field("be_http")), loopback(p.Field("fe_http"))
 		s.Target.Metrics = []string{s.Target.HTTP}
 		return nil
 	})
@@ -73,7 +73,7 @@ func StartCluster(ctx context.Context, binary string, frontends, backends int, s
 		if err != nil {
 			return err
 		}
-		s.Target.Login.Addr, s.Target.Frontend = loopback(fe.ready["mysql"]), loopback(fe.ready["http"])
+		s.Target.Login.Addr, s.Target.Frontend = loopback(fe.Field("mysql")), loopback(fe.Field("http"))
 		for i := range backends {
 			// No two BEs of a host have the same heartbeat port.
 			node := "be"
@@ -83,12 +83,12 @@ func StartCluster(ctx context.Context, binary string, frontends, backends int, s
 			be, err := s.start(ctx, binary, node, append([]string{"be", "start"}, setFlags(append(append([]string{
 				"webserver_port=0", "be_port=0", "be_gossip_port=0", fmt.Sprintf("heartbeat_service_port=%d", 9050+i),
 				"storage_root_path=" + filepath.Join(s.dir, fmt.Sprint("storage", i+1)),
-				"frontends=" + loopback(fe.ready["rpc"]), "gossip_seeds=" + loopback(fe.ready["gossip"]),
+				"frontends=" + loopback(fe.Field("rpc")), "gossip_seeds=" + loopback(fe.Field("gossip")),
 			}, common...), of("be:", sets)...))...))
 			if err != nil {
 				return err
 			}
-			s.Target.HTTP = loopback(be.ready["http"])
+			s.Target.HTTP = loopback(be.Field("http"))
 			s.Target.Metrics = append(s.Target.Metrics, s.Target.HTTP)
 		}
 		return nil
@@ -108,7 +108,7 @@ func (s *Server) startFrontends(ctx context.Context, binary string, n int, sets 
 	for i, port := range ports {
 		node := fmt.Sprint("fe", i+1)
 		own := []string{"query_port=0", "http_port=0", "rpc_port=" + port, "edit_log_port=0", "fe_gossip_port=0", "meta_dir=" + filepath.Join(s.dir, node)}
-		if _, err := s.launch(binary, node, append([]string{"fe", "start"}, setFlags(append(own, sets...))...)); err != nil {
+		if _, err := s.run(binary, node, append([]string{"fe", "start"}, setFlags(append(own, sets...))...)); err != nil {
 			return nil, err
 		}
 	}
@@ -116,7 +116,7 @@ func (s *Server) startFrontends(ctx context.Context, binary string, n int, sets 
 		if err := fe.await(ctx); err != nil {
 			return nil, err
 		}
-		s.Target.Metrics = append(s.Target.Metrics, loopback(fe.ready["http"]))
+		s.Target.Metrics = append(s.Target.Metrics, loopback(fe.Field("http")))
 	}
 	return s.procs[0], nil
 }
@@ -132,7 +132,7 @@ func startServer(binary, name string, start func(*Server) error) (*Server, error
 	}
 	s.Target.dir = dir
 	for _, p := range s.procs {
-		s.Target.PIDs = append(s.Target.PIDs, p.cmd.Process.Pid)
+		s.Target.PIDs = append(s.Target.PIDs, p.Cmd.Process.Pid)
 	}
 	return s, nil
 }
@@ -168,104 +168,54 @@ func of(role string, sets []string) []string {
 
 // process is a child.
 type process struct {
+	*launch.Process
 	name string
-	cmd  *exec.Cmd
 	// end asks it to stop.
 	end syscall.Signal
-	// ready is its line `ready key=value …`, if it prints one.
-	ready  map[string]string
-	exited chan error
-	// announced brings that line, and log is the file of its standard error.
-	announced chan map[string]string
-	log       string
 }
 
 func (s *Server) start(ctx context.Context, binary, name string, args []string) (*process, error) {
-	p, err := s.launch(binary, name, args)
+	p, err := s.run(binary, name, args)
 	if err != nil {
 		return nil, err
 	}
 	return p, p.await(ctx)
 }
 
-func (s *Server) launch(binary, name string, args []string) (*process, error) {
-	logFile := filepath.Join(s.dir, name+".log")
-	logs, err := os.Create(logFile)
-	if err != nil {
-		return nil, err
-	}
-	defer logs.Close()
+func (s *Server) run(binary, name string, args []string) (*process, error) {
 	// Not CommandContext: it kills, and a server is to stop gracefully.
-	cmd := exec.Command(binary, args...) //nolint:noctx // stopped by Stop
-	cmd.Stderr = logs
-	out, err := cmd.StdoutPipe()
+	return s.add(exec.Command(binary, args...), name, syscall.SIGTERM) //nolint:noctx // stopped by Stop
+}
+
+// add starts one more process of the server.
+func (s *Server) add(cmd *exec.Cmd, name string, end syscall.Signal) (*process, error) {
+	started, err := launch.Start(cmd, filepath.Join(s.dir, fmt.Sprintf("%s-%d.log", name, len(s.procs))))
 	if err != nil {
 		return nil, err
 	}
-	if err := cmd.Start(); err != nil {
-		return nil, err
-	}
-	p := &process{name: name, cmd: cmd, end: syscall.SIGTERM, exited: make(chan error, 1), announced: make(chan map[string]string, 1), log: logFile}
+	p := &process{Process: started, name: name, end: end}
 	s.procs = append(s.procs, p)
-	go func() {
-		r := bufio.NewScanner(out)
-		for r.Scan() {
-			if line, ok := strings.CutPrefix(r.Text(), "ready "); ok {
-				p.announced <- fields(line)
-				break
-			}
-		}
-		_, _ = io.Copy(io.Discard, out)
-		p.exited <- cmd.Wait()
-	}()
 	return p, nil
 }
 
-// await waits for the line that says ready.
 func (p *process) await(ctx context.Context) error {
-	select {
-	case p.ready = <-p.announced:
-		return nil
-	case err := <-p.exited:
-		p.exited <- err
-		return fmt.Errorf("%s ended (%w): %s", p.name, err, tail(p.log))
-	case <-time.After(startTimeout):
-		return fmt.Errorf("%s is not ready after %s: %s", p.name, startTimeout, tail(p.log))
-	case <-ctx.Done():
-		return ctx.Err()
+	if err := p.Await(ctx, startTimeout); err != nil {
+		return fmt.Errorf("%s %w", p.name, err)
 	}
-}
-
-func fields(line string) map[string]string {
-	m := map[string]string{}
-	for f := range strings.FieldsSeq(line) {
-		k, v, _ := strings.Cut(f, "=")
-		m[k] = v
-	}
-	return m
-}
-
-// tail is the end of a log file.
-func tail(path string) string {
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return err.Error()
-	}
-	return strings.TrimSpace(string(b[max(0, len(b)-2000):]))
+	return nil
 }
 
 // stop asks the process to end, and kills it if it does not.
 func (p *process) stop() error {
-	// An error means that it has ended: Wait says how.
-	_ = p.cmd.Process.Signal(p.end)
+	_ = p.Cmd.Process.Signal(p.end) // it may have ended by itself
 	select {
-	case err := <-p.exited:
-		if err != nil && p.end != syscall.SIGKILL {
-			return fmt.Errorf("%s: %w", p.name, err)
+	case <-p.Ended():
+		if !p.ProcessState.Success() && p.end != syscall.SIGKILL {
+			return fmt.Errorf("%s: %s", p.name, p.ProcessState)
 		}
 		return nil
 	case <-time.After(endTimeout):
-		_ = p.cmd.Process.Kill()
-		return fmt.Errorf("%s did not end in %s and was killed: %w", p.name, endTimeout, <-p.exited)
+		p.Kill()
+		return fmt.Errorf("%s did not end in %s and was killed", p.name, endTimeout)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"dorisgo/internal/launch"
 	"dorisgo/meta/priv"
 )
 
@@ -96,8 +97,8 @@ func TestInitialPasswordOfAnOldCluster(t *testing.T) {
 		root := a.address("")
 		root.Password = "first"
 		connect(t, root)
-		if ignored := strings.Contains(tail(a.log, 1000), "initial_root_password is ignored"); ignored != (password == "second") {
-			t.Errorf("with the password %s, the log is:\n%s", password, tail(a.log, 1000))
+		if ignored := strings.Contains(launch.Tail(a.log, 1000), "initial_root_password is ignored"); ignored != (password == "second") {
+			t.Errorf("with the password %s, the log is:\n%s", password, launch.Tail(a.log, 1000))
 		}
 	}
 }

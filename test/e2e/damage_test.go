@@ -135,11 +135,11 @@ func (r *rescue) start() {
 		before, _ := os.ReadFile(p.log) // there is none at the first start
 		p.launch()
 		select {
-		case <-p.out.seen:
+		case <-p.running.Ready():
 			p.args, r.db = plain, connect(r, r.node.address(""))
 			r.db.run("SET query_timeout = 10")
 			return
-		case <-p.ended:
+		case <-p.running.Ended():
 			p.endExpected = true
 		case <-time.After(readyTime):
 			r.Fatal("the node neither starts nor refuses to")
@@ -149,8 +149,8 @@ func (r *rescue) start() {
 		r.Log("refused:", refusal)
 		command, flags := lastCommand.FindString(refusal), lossFlag.FindAllString(refusal, -1)
 		switch {
-		case p.state.ExitCode() != 1:
-			r.Fatalf("the start ends with %s", p.state)
+		case p.running.ProcessState.ExitCode() != 1:
+			r.Fatalf("the start ends with %s", p.running.ProcessState)
 		case command != "":
 			r.mustRun(command)
 		case len(flags) > 0:

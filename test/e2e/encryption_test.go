@@ -156,7 +156,7 @@ func TestEncryptedNodes(t *testing.T) {
 // listening are the TCP ports that a process has opened.
 func listening(t *testing.T, p *process) (ports []int) {
 	t.Helper()
-	proc := fmt.Sprintf("/proc/%d/", p.cmd.Process.Pid)
+	proc := fmt.Sprintf("/proc/%d/", p.running.Process.Pid)
 	files, err := filepath.Glob(proc + "fd/*")
 	if err != nil {
 		t.Fatal(err)

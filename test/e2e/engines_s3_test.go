@@ -141,7 +141,7 @@ func TestObjectStore(t *testing.T) {
 		tool.launch()
 		select {
 		case <-r.stalled:
-		case <-tool.ended:
+		case <-tool.running.Ended():
 			t.Fatalf("%s has ended before 10 MB had passed", args)
 		}
 		store.kill()

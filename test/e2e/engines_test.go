@@ -45,7 +45,7 @@ func (w *writer) goesOn(f *frontend, when string) {
 	start, next := time.Now(), len(w.batches())+1
 	inTime(w.tb, writerTime, "the writer goes on "+when, func() (bool, string) {
 		select {
-		case <-w.ended:
+		case <-w.running.Ended():
 			w.tb.Fatalf("the writer has ended %s", when)
 		default:
 		}

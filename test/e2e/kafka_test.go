@@ -172,7 +172,7 @@ func TestKafka(t *testing.T) {
 // cpuSeconds is the CPU time of some processes so far, on Linux.
 func cpuSeconds(tb testing.TB, all ...*process) (sum float64) {
 	for _, p := range all {
-		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.cmd.Process.Pid))
+		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.running.Process.Pid))
 		if err != nil {
 			tb.Fatal(err)
 		}

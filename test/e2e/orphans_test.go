@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"dorisgo/internal/launch"
 	"dorisgo/test/effort"
 )
 
@@ -114,7 +115,7 @@ func TestOrphans(t *testing.T) {
 		})
 		// The copy of the metadata still has that partition.
 		eventually(t, time.Minute, "the backend has erased the truncated partition", func() (bool, string) {
-			log := tail(be.log, 1000)
+			log := launch.Tail(be.log, 1000)
 			return strings.Contains(log, "a dropped partition was erased"), log
 		})
 	}

@@ -212,7 +212,7 @@ func (o *outage) failUnderLoad(f Fault, mustStop bool, patterns ...string) {
 	if err == nil {
 		err = errors.Join(probe.Sync(), probe.Close())
 	}
-	o.tb.Logf("%d requests failed; the node: %s; the file system: %v", failed, o.state, err)
+	o.tb.Logf("%d requests failed; the node: %s; the file system: %v", failed, o.running.ProcessState, err)
 	if err != nil {
 		o.disk.order("Remount", 0)
 	}
@@ -273,8 +273,8 @@ func (o *outage) cutFirstStarts() {
 func (o *outage) attempt() {
 	o.launch()
 	select {
-	case <-o.out.seen:
-	case <-o.ended:
+	case <-o.running.Ready():
+	case <-o.running.Ended():
 	case <-time.After(readyTime):
 		o.tb.Fatalf("the node neither serves nor ends within %s", readyTime)
 	}
@@ -284,8 +284,8 @@ func (o *outage) attempt() {
 func (o *outage) end() {
 	o.endExpected = true
 	o.kill()
-	if o.state.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL && o.state.ExitCode() != 3 {
-		o.tb.Errorf("the node has stopped for its disk with %s, want exit status 3", o.state)
+	if o.running.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL && o.running.ProcessState.ExitCode() != 3 {
+		o.tb.Errorf("the node has stopped for its disk with %s, want exit status 3", o.running.ProcessState)
 	}
 }
 

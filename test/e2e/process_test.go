@@ -1,21 +1,19 @@
 package e2e
 
 import (
-	"bytes"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
+
+	"dorisgo/internal/launch"
 )
 
 const (
@@ -41,11 +39,9 @@ type process struct {
 	// spawn starts a run.
 	spawn func(*exec.Cmd) error
 
-	cmd   *exec.Cmd
-	out   *readyLine
-	ended chan struct{}
-	// state is valid after ended.
-	state *os.ProcessState
+	// running is the last run, and out its standard output.
+	running *launch.Process
+	out     *output
 	// endExpected is set once the test has waited for the end of this run, or has brought it about.
 	endExpected bool
 }
@@ -64,7 +60,7 @@ func newProcess(tb testing.TB, name, dir string, args ...string) *process {
 			tb.Errorf("%s has crashed:\n%s", name, crash)
 		}
 		if tb.Failed() || isLate(tb) {
-			fmt.Fprintf(reportOf(tb), "the log of %s ends with\n%s\n", name, tail(p.log, 60))
+			fmt.Fprintf(reportOf(tb), "the log of %s ends with\n%s\n", name, launch.Tail(p.log, 60))
 			keepLog(tb, p.log)
 		}
 	})
@@ -112,20 +108,14 @@ func (p *process) launch() {
 	}
 	defer log.Close()
 	fmt.Fprintf(log, "---- start: %s\n", strings.Join(p.args, " "))
-	p.out = &readyLine{seen: make(chan struct{})}
-	p.cmd = exec.Command(p.exe, p.args...)
-	p.cmd.Dir, p.cmd.Env = p.workDir, append(os.Environ(), p.env...)
-	p.cmd.Stdout, p.cmd.Stderr = p.out, log
-	p.cmd.SysProcAttr = diesWithTests()
-	if err := p.spawn(p.cmd); err != nil {
+	p.out = &output{}
+	cmd := exec.Command(p.exe, p.args...)
+	cmd.Dir, cmd.Env = p.workDir, append(os.Environ(), p.env...)
+	cmd.Stdout, cmd.SysProcAttr = p.out, diesWithTests()
+	if p.running, err = launch.StartBy(p.spawn, cmd, p.log); err != nil {
 		p.tb.Fatalf("%s does not start: %s", p.name, err)
 	}
-	p.ended, p.endExpected = make(chan struct{}), false
-	go func(cmd *exec.Cmd, ended chan struct{}) {
-		_ = cmd.Wait() // the state says it all
-		p.state = cmd.ProcessState
-		close(ended)
-	}(p.cmd, p.ended)
+	p.endExpected = false
 }
 
 // start starts the process and waits until it serves.
@@ -138,10 +128,10 @@ func (p *process) start() {
 func (p *process) waitReady() {
 	p.tb.Helper()
 	select {
-	case <-p.out.seen:
-	case <-p.ended:
+	case <-p.running.Ready():
+	case <-p.running.Ended():
 		p.endExpected = true
-		p.tb.Fatalf("%s ended before it was ready: %s\n%s", p.name, p.state, tail(p.log, 60))
+		p.tb.Fatalf("%s ended before it was ready: %s\n%s", p.name, p.running.ProcessState, launch.Tail(p.log, 60))
 	case <-time.After(readyTime):
 		late(p.tb, "%s is not ready after %s", p.name, readyTime)
 		p.tb.SkipNow()
@@ -151,13 +141,12 @@ func (p *process) waitReady() {
 // kill is kill -9, and the end of the process. A process that does not run is left alone, but
 // one that has ended unexpectedly fails the test.
 func (p *process) kill() {
-	if p.cmd == nil {
+	if p.running == nil {
 		return
 	}
-	_ = p.cmd.Process.Kill() // it may have ended by itself
-	<-p.ended
-	if status := p.state.Sys().(syscall.WaitStatus); !p.endExpected && status.Signal() != syscall.SIGKILL {
-		p.tb.Errorf("%s has ended by itself: %s", p.name, p.state)
+	p.running.Kill()
+	if status := p.running.ProcessState.Sys().(syscall.WaitStatus); !p.endExpected && status.Signal() != syscall.SIGKILL {
+		p.tb.Errorf("%s has ended by itself: %s", p.name, p.running.ProcessState)
 	}
 	p.endExpected = true
 }
@@ -165,7 +154,7 @@ func (p *process) kill() {
 // signal sends a signal.
 func (p *process) signal(s os.Signal) {
 	p.tb.Helper()
-	if err := p.cmd.Process.Signal(s); err != nil {
+	if err := p.running.Process.Signal(s); err != nil {
 		p.tb.Fatalf("%s: %s", p.name, err)
 	}
 }
@@ -175,11 +164,11 @@ func (p *process) wait(within time.Duration) int {
 	p.tb.Helper()
 	p.endExpected = true
 	select {
-	case <-p.ended:
+	case <-p.running.Ended():
 	case <-time.After(within):
-		p.tb.Fatalf("%s still runs %s after it should have ended\n%s", p.name, within, tail(p.log, 60))
+		p.tb.Fatalf("%s still runs %s after it should have ended\n%s", p.name, within, launch.Tail(p.log, 60))
 	}
-	return p.state.ExitCode()
+	return p.running.ProcessState.ExitCode()
 }
 
 // stop is an orderly stop that has to succeed.
@@ -187,7 +176,7 @@ func (p *process) stop() {
 	p.tb.Helper()
 	p.signal(syscall.SIGTERM)
 	if code := p.wait(stopTime); code != 0 {
-		p.tb.Fatalf("%s: exit code %d after SIGTERM\n%s", p.name, code, tail(p.log, 60))
+		p.tb.Fatalf("%s: exit code %d after SIGTERM\n%s", p.name, code, launch.Tail(p.log, 60))
 	}
 }
 
@@ -198,7 +187,7 @@ func (p *process) fails(code int) string {
 	before, _ := os.ReadFile(p.log) //nolint:errcheck // there is none at the first start
 	p.launch()
 	if got := p.wait(readyTime); got != code {
-		p.tb.Errorf("%s: exit code %d, want %d\n%s", p.name, got, code, tail(p.log, 20))
+		p.tb.Errorf("%s: exit code %d, want %d\n%s", p.name, got, code, launch.Tail(p.log, 20))
 	}
 	after, err := os.ReadFile(p.log)
 	if err != nil {
@@ -207,47 +196,22 @@ func (p *process) fails(code int) string {
 	return string(after[len(before):])
 }
 
-// readyLine is a standard output that waits for the line that starts with
-// "ready". It is safe for concurrent use.
-type readyLine struct {
-	mu   sync.Mutex
-	buf  []byte
-	line string
-	seen chan struct{}
+// output is a standard output that may be read while it is written.
+type output struct {
+	mu  sync.Mutex
+	buf strings.Builder
 }
 
-func (r *readyLine) Write(b []byte) (int, error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.buf = append(r.buf, b...)
-	if r.line != "" {
-		return len(b), nil
-	}
-	for line := range bytes.Lines(r.buf) {
-		if bytes.HasPrefix(line, []byte("ready ")) && bytes.HasSuffix(line, []byte("\n")) {
-			r.line = strings.TrimSpace(string(line))
-			close(r.seen)
-			break
-		}
-	}
-	return len(b), nil
+func (o *output) Write(b []byte) (int, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.buf.Write(b)
 }
 
-// text is all that was written.
-func (r *readyLine) text() string {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return string(r.buf)
-}
-
-// tail is the last lines of a file.
-func tail(path string, lines int) string {
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return err.Error()
-	}
-	all := strings.Split(strings.TrimRight(string(b), "\n"), "\n")
-	return strings.Join(all[max(0, len(all)-lines):], "\n")
+func (o *output) text() string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.buf.String()
 }
 
 // spawner starts all processes from one thread that never ends: Linux sends
@@ -269,31 +233,12 @@ func startForGood(cmd *exec.Cmd) error {
 	return <-done
 }
 
-var (
-	portsMu sync.Mutex
-	ports   = map[int]bool{}
-)
-
-// freePort is a port that nothing listens on and that no other call gave. It
-// lies below the ports that the kernel hands out, so it stays free over a
-// restart.
+// freePort stays free over a restart.
 func freePort(tb testing.TB) int {
 	tb.Helper()
-	portsMu.Lock()
-	defer portsMu.Unlock()
-	for range 1000 {
-		port := 12000 + rand.IntN(20000)
-		if ports[port] {
-			continue
-		}
-		l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
-		if err != nil {
-			continue
-		}
-		l.Close()
-		ports[port] = true
-		return port
+	port, err := launch.FreePort(tb.Context())
+	if err != nil {
+		tb.Fatal(err)
 	}
-	tb.Fatal("no free port")
-	return 0
+	return port
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"dorisgo/internal/launch"
 	"dorisgo/test/effort"
 )
 
@@ -107,7 +108,7 @@ func TestAnOlderCopyOfTheOnlyFrontend(t *testing.T) {
 		check(os.CopyFS(dir, os.DirFS(older)))
 		c.fe.launch()
 		code := c.fe.wait(readyTime)
-		said := tail(c.fe.log, 3)
+		said := launch.Tail(c.fe.log, 3)
 		if code == 0 || !strings.Contains(said, seen) {
 			t.Fatalf("round %d: exit code %d after %s", round, code, said)
 		}

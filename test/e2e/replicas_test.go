@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"dorisgo/client"
+	"dorisgo/internal/launch"
 	"dorisgo/test/effort"
 )
 
@@ -159,7 +160,7 @@ func TestLostRoot(t *testing.T) {
 	}
 	m := regexp.MustCompile(`--accept-loss=([0-9a-f-]+)`).FindSubmatch(log)
 	if m == nil {
-		t.Fatalf("the refusal does not say how to continue:\n%s", tail(b.log, 20))
+		t.Fatalf("the refusal does not say how to continue:\n%s", launch.Tail(b.log, 20))
 	}
 	plain := b.args
 	b.args = append(slices.Clone(plain), "--accept-loss="+string(m[1]))
@@ -250,7 +251,7 @@ func TestJoinAndLeave(t *testing.T) {
 		t.Error("the backend that was dropped ended with success")
 	}
 	const dropped = "was dropped from the cluster, by DECOMMISSION or DROP"
-	if text := tail(leaving.log, 5); !strings.Contains(text, dropped) {
+	if text := launch.Tail(leaving.log, 5); !strings.Contains(text, dropped) {
 		t.Errorf("the backend that was dropped ended with\n%s", text)
 	}
 	if text := leaving.fails(1); !strings.Contains(text, dropped) {

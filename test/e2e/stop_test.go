@@ -16,6 +16,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"dorisgo/client"
+	"dorisgo/internal/launch"
 	"dorisgo/test/effort"
 )
 
@@ -322,7 +323,7 @@ func TestStopBeforeReady(t *testing.T) {
 	for p, waits := range map[*process]string{fe: "belongs to no cluster yet", be: "waiting for a frontend"} {
 		p.launch()
 		eventually(t, readyTime, p.name+" waits", func() (bool, string) {
-			log := tail(p.log, 20)
+			log := launch.Tail(p.log, 20)
 			return strings.Contains(log, waits), log
 		})
 		p.stop()

@@ -22,7 +22,7 @@ type Demo struct {
 
 var webLine = regexp.MustCompile(`^  Web  (\S+)/ \((fe\d)`)
 
-// StartDemo returns once the demo's devices write. Its ports are below those of freePorts.
+// StartDemo returns once the demo's devices write. Its ports are below those of launch.FreePort.
 func StartDemo(t testing.TB) *Demo {
 	cmd := exec.CommandContext(t.Context(), *binary, "demo", "--port-offset", fmt.Sprint(2000+10*rand.IntN(90)))
 	var told strings.Builder

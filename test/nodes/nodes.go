@@ -5,17 +5,16 @@ package nodes
 import (
 	"flag"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
+
+	"dorisgo/test/nodes/launch"
 )
 
 var binary = flag.String("dorisgo", "../../bin/dorisgo", "the binary to test")
@@ -34,8 +33,7 @@ type Node struct {
 	*exec.Cmd
 	// URL leads to the HTTP port. Flight and MySQL are the addresses of those ports, and only a frontend has the latter.
 	URL, Flight, MySQL string
-	// exited is closed when the process has ended.
-	exited chan struct{}
+	run                *launch.Process
 }
 
 // Eventually repeats try until it succeeds, and fails the test after MaxWait.
@@ -90,37 +88,29 @@ func start(t testing.TB, ports []any, conf string, args ...string) Node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var log strings.Builder
 	cmd := exec.CommandContext(t.Context(), path, args...)
-	cmd.Dir, cmd.Stderr = t.TempDir(), &log
-	err = os.WriteFile(filepath.Join(cmd.Dir, "node.conf"), []byte(conf), 0o600)
-	if err == nil {
-		err = cmd.Start()
+	cmd.Dir = t.TempDir()
+	if err := os.WriteFile(filepath.Join(cmd.Dir, "node.conf"), []byte(conf), 0o600); err != nil {
+		t.Fatal(err)
 	}
+	run, err := launch.Start(cmd, filepath.Join(cmd.Dir, "log"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	exited := make(chan struct{})
-	go func() {
-		_ = cmd.Wait() // ProcessState has the outcome
-		close(exited)
-	}()
 	t.Cleanup(func() {
-		<-exited
+		<-run.Ended()
 		if t.Failed() {
-			t.Logf("the end of the log of a %s:\n%s", args[0], log.String()[max(0, log.Len()-1000):])
+			t.Logf("the end of the log of a %s:\n%s", args[0], run.Tail(10))
 		}
 	})
 	address := func(i int) string { return fmt.Sprint("127.0.0.1:", ports[i]) }
-	return Node{Cmd: cmd, URL: "http://" + address(0), Flight: address(1), MySQL: address(2), exited: exited}
+	return Node{Cmd: cmd, URL: "http://" + address(0), Flight: address(1), MySQL: address(2), run: run}
 }
 
 func (n Node) awaitReady(t testing.TB) {
 	Eventually(t, func() error {
-		select {
-		case <-n.exited: // another program may have the port, and must not be asked
+		if !n.run.Runs() { // another program may have the port, and must not be asked
 			t.Fatalf("the node at %s ended: %v", n.URL, n.ProcessState)
-		default:
 		}
 		reply, err := http.Get(n.URL + "/api/health/ready") //nolint:noctx // the node's end closes the connection
 		if err != nil {
@@ -134,26 +124,13 @@ func (n Node) awaitReady(t testing.TB) {
 	})
 }
 
-// takenPorts has the ports that any test has got, since its node may not listen yet.
-var takenPorts sync.Map
-
-// freePorts chooses ports below those that the kernel hands out, which an outgoing connection could take before a node listens.
 func freePorts(t testing.TB, n int) (ports []any) {
-	for _, i := range rand.Perm(20000) {
-		_, taken := takenPorts.LoadOrStore(i, true)
-		if taken {
-			continue
-		}
-		l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", fmt.Sprint("127.0.0.1:", 12000+i))
+	for range n {
+		port, err := launch.FreePort(t.Context())
 		if err != nil {
-			continue
+			t.Fatal(err)
 		}
-		l.Close()
-		ports = append(ports, 12000+i)
-		if len(ports) == n {
-			return ports
-		}
+		ports = append(ports, port)
 	}
-	t.Fatal("too few free ports")
-	return nil
+	return ports
 }

@@ -191,7 +191,7 @@ func (d *demo) startNode(ctx context.Context, n *node) error {
 	d.screen.say("Starting %s (%s)...", n.name, n.address)
 	p := n.process
 	d.background.Go(func() {
-		if err := p.awaitReady(ctx); err == nil {
+		if err := p.Await(ctx, startTime); err == nil {
 			d.screen.say("%s is ready.", n.name)
 		} else if ctx.Err() == nil {
 			d.screen.say("%s %s", n.name, err)

@@ -88,7 +88,7 @@ func (d *demo) begin(ctx context.Context) error {
 		}
 	}
 	for _, n := range d.nodes {
-		if err := n.process.awaitReady(ctx); err != nil {
+		if err := n.process.Await(ctx, startTime); err != nil {
 			return fmt.Errorf("%s %w", n.name, err)
 		}
 	}

@@ -1,21 +1,19 @@
 package demo
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
+
+	"dorisgo/internal/launch"
 )
 
 const (
@@ -37,14 +35,7 @@ type node struct {
 	// otherPorts is the command to try if one of the ports is taken.
 	otherPorts string
 	// process is nil before the first start.
-	process *process
-}
-
-type process struct {
-	cmd *exec.Cmd
-	log string
-	// ready is closed when the node serves, and ended when it has exited.
-	ready, ended chan struct{}
+	process *launch.Process
 }
 
 // newNode describes frontend or backend number i, from 1.
@@ -68,17 +59,7 @@ func (d *demo) newNode(role string, i int) *node {
 	return n
 }
 
-func (n *node) runs() bool {
-	if n.process == nil {
-		return false
-	}
-	select {
-	case <-n.process.ended:
-		return false
-	default:
-		return true
-	}
-}
+func (n *node) runs() bool { return n.process != nil && n.process.Runs() }
 
 // checkPorts finds a port that is taken, which the node itself would report only in its log.
 func (n *node) checkPorts(ctx context.Context) error {
@@ -121,7 +102,13 @@ func (n *node) start(ctx context.Context, dir *workDir) error {
 	if dir.inUse != nil {
 		cmd.ExtraFiles = []*os.File{dir.inUse}
 	}
-	p, err := launch(cmd)
+	if err := os.MkdirAll(cmd.Dir, 0o700); err != nil {
+		return err
+	}
+	if _, err := cmd.StdinPipe(); err != nil { // cmd keeps it open
+		return err
+	}
+	p, err := launch.Start(cmd, filepath.Join(cmd.Dir, "log"))
 	if err != nil {
 		return fmt.Errorf("cannot start %s: %w", n.name, err)
 	}
@@ -129,65 +116,9 @@ func (n *node) start(ctx context.Context, dir *workDir) error {
 	return nil
 }
 
-func launch(cmd *exec.Cmd) (*process, error) {
-	if err := os.MkdirAll(cmd.Dir, 0o700); err != nil {
-		return nil, err
-	}
-	p := &process{cmd: cmd, log: filepath.Join(cmd.Dir, "log"), ready: make(chan struct{}), ended: make(chan struct{})}
-	log, err := os.OpenFile(p.log, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
-	if err != nil {
-		return nil, err
-	}
-	defer log.Close()
-	cmd.Stderr = log
-	if _, err := cmd.StdinPipe(); err != nil { // cmd keeps it open
-		return nil, err
-	}
-	out, err := cmd.StdoutPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
-	if err != nil {
-		return nil, err
-	}
-	go func() {
-		defer close(p.ended)
-		if line, _ := bufio.NewReader(out).ReadString('\n'); strings.HasPrefix(line, "ready ") {
-			close(p.ready)
-		}
-		_, _ = io.Copy(io.Discard, out) // until the node ends
-		_ = cmd.Wait()                  // ProcessState has the outcome
-	}()
-	return p, nil
-}
-
 // kill ends the node as a crash would.
 func (n *node) kill() {
-	if n.runs() {
-		_ = n.process.cmd.Process.Kill() // it may just have ended
-		<-n.process.ended
+	if n.process != nil {
+		n.process.Kill()
 	}
-}
-
-// awaitReady returns an error that continues the name of the node.
-func (p *process) awaitReady(ctx context.Context) error {
-	select {
-	case <-p.ready:
-		return nil
-	case <-p.ended:
-		return fmt.Errorf("has ended before it was ready (%s). Its last log line: %s", p.cmd.ProcessState, p.lastLogLine())
-	case <-time.After(startTime):
-		return fmt.Errorf("is not ready after %s. Its last log line: %s", startTime, p.lastLogLine())
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-func (p *process) lastLogLine() string {
-	b, err := os.ReadFile(p.log)
-	if err != nil {
-		return err.Error()
-	}
-	text := strings.TrimSpace(string(b))
-	return text[strings.LastIndexByte(text, '\n')+1:]
 }
