@@ -2,7 +2,6 @@ package directwrite
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
@@ -35,10 +34,6 @@ func (s *Service) Write(ctx context.Context, r *Request) (err error) {
 	}
 	b, err := body.decode(ctx, func(b *record.Batch) error {
 		b.Find = func(table string) *meta.Table { return s.writer.Tables.Find(db, table) }
-		b.Stored = func() []*meta.Table {
-			d, ok := s.writer.Tables.Catalog.Database(db)
-			return slices.DeleteFunc(s.writer.Tables.Catalog.Tables(), func(t *meta.Table) bool { return !ok || t.DBID != d.ID })
-		}
 		if series != nil {
 			b.KnowsSeries = series.knows
 			if d, ok := s.writer.Tables.Catalog.Database(db); ok {

@@ -57,8 +57,6 @@ type decoder struct {
 	// table is the name for the table of the action's index, and indexText that index in the batch.
 	table     []byte
 	indexText record.Text
-	// daily is what hasDailyTables has found, once it is asked.
-	daily map[string]bool
 	// noted is the memory that the notes of the open row take.
 	noted int
 }
@@ -137,7 +135,7 @@ func readAction(line, index []byte) (a action, ok bool) {
 	return a, isObject && known && ok
 }
 
-// undated is an index without the date at its end. In doubt, the database's tables decide.
+// undated is an index without the date at its end. In doubt, it keeps the date if a table has the whole name.
 func (d *decoder) undated(index []byte) []byte {
 	const longest = 255 // in Elasticsearch
 	if n := len(index); n == 0 || n > longest || index[n-1] < '0' || index[n-1] > '9' {
@@ -150,23 +148,7 @@ func (d *decoder) undated(index []byte) []byte {
 	if at == nil || at[0] == 0 || d.find(record.PlainName(string(index))) != nil {
 		return index
 	}
-	if name := record.PlainName(string(index[:at[0]])); d.find(name) == nil && d.hasDailyTables(name) {
-		return index
-	}
 	return index[:at[0]]
-}
-
-// hasDailyTables reports whether earlier indexes of a name have each got a table. Later days must not go elsewhere.
-func (d *decoder) hasDailyTables(name string) bool {
-	if d.daily == nil && d.b.Stored != nil {
-		d.daily = map[string]bool{}
-		for _, t := range d.b.Stored() {
-			if at := likelyDated.FindStringIndex(t.Name); at != nil && t.Partitioning.Auto && find(t.Columns, "doc") >= 0 {
-				d.daily[t.Name[:at[0]]] = true
-			}
-		}
-	}
-	return d.daily[name]
 }
 
 func (d *decoder) find(table string) *meta.Table {

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"maps"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -85,30 +84,11 @@ func TestDecode(t *testing.T) {
 
 func TestDatesOfIndexes(t *testing.T) {
 	d := decoder{b: recordtest.New("")}
+	d.b.Find = func(name string) *meta.Table { return map[string]*meta.Table{"own-20260303": {}}[name] }
 	for index, want := range map[string]string{
 		"app-20260304": "app", "app_2026_03_04": "app", "app.2026-03-04": "app", "app-2026.03.04.23": "app", "app-7.1-20260304": "app-7.1",
 		"app-12345678": "app-12345678", "app-20261304": "app-20261304", "app-2026.03": "app-2026.03", "20260304": "20260304", "-20260304": "-20260304",
-	} {
-		if got := d.undated([]byte(index)); string(got) != want {
-			t.Errorf("%s gives %s", index, got)
-		}
-	}
-}
-
-func TestDailyTablesGoOn(t *testing.T) {
-	daily := func(name string) *meta.Table {
-		table := loadtest.Table(t, "time DATETIME, doc STRING")
-		table.Name, table.Partitioning.Auto = name, true
-		return table
-	}
-	own := loadtest.Table(t, "id INT")
-	own.Name = "own-20260303"
-	tables := map[string]*meta.Table{"app-20260303": daily("app-20260303"), "web-20260303": daily("web-20260303"), "web": daily("web"), own.Name: own}
-	d := decoder{b: recordtest.New("")}
-	d.b.Find = func(name string) *meta.Table { return tables[name] }
-	d.b.Stored = func() []*meta.Table { return slices.Collect(maps.Values(tables)) }
-	for index, want := range map[string]string{
-		"app-20260304": "app-20260304", "app-2026.03.04": "app", "web-20260303": "web-20260303", "web-20260304": "web", "own-20260304": "own", "new-20260304": "new",
+		"own-20260303": "own-20260303", "own-20260304": "own",
 	} {
 		if got := d.undated([]byte(index)); string(got) != want {
 			t.Errorf("%s gives %s", index, got)

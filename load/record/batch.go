@@ -71,9 +71,8 @@ type Batch struct {
 	Tables []*Table
 	// Nameless are the indexes of the rows without a Table.
 	Nameless []int32
-	// Find, unless it is nil, gives a decoder the stored table of a name, or nil. Stored, likewise, gives all tables of the database.
-	Find   func(table string) *meta.Table
-	Stored func() []*meta.Table
+	// Find, unless it is nil, gives a decoder the stored table of a name, or nil.
+	Find func(table string) *meta.Table
 	// KnowsSeries reports whether a series' labels are already stored for a day. It is set only for remote writes.
 	KnowsSeries func(id uint64, day int64) bool
 	// DatabaseTTL is the ttl that a new table would get. It is set only for remote writes.
