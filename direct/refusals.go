@@ -73,9 +73,6 @@ func NewRefusals(logger *slog.Logger) *Refusals {
 // note records the outcome of a write to db. user is empty if the sender has not logged in.
 func (r *Refusals) note(db, user string, h *bepb.DirectHead, reply *bepb.DirectReply) {
 	refusals := reply.Refusals
-	if reason := statusReasons[int(reply.Status)]; refusals == nil && reason != "" { // from a backend of an older release
-		refusals = []*bepb.DirectRefusal{newRefusal("", reason, string(reply.Body))}
-	}
 	if refusals != nil {
 		r.Counter.WithLabelValues(h.Protocol, refusals[0].Reason).Inc()
 	}

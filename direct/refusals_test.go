@@ -119,16 +119,6 @@ func TestEachRefusalHasAReason(t *testing.T) {
 	}
 }
 
-func TestRefusalsOfAnOlderBackend(t *testing.T) {
-	r := NewRefusals(slog.New(slog.DiscardHandler))
-	for range noticeAfter {
-		r.note("d", "", &bepb.DirectHead{}, &bepb.DirectReply{Status: 503, Body: []byte("no quorum")})
-	}
-	if got := noticesOf(r); got != "d. unavailable" {
-		t.Errorf("got %q", got)
-	}
-}
-
 func TestNoUserCrowdsOutAnother(t *testing.T) {
 	r := NewRefusals(slog.New(slog.DiscardHandler))
 	denied := &bepb.DirectReply{Refusals: []*bepb.DirectRefusal{{Reason: ReasonPrivilege}}}

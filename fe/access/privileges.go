@@ -104,8 +104,8 @@ func (u *User) Mention(db string, v *meta.Table) string {
 // HideViews takes the names of a database's materialized views out of an error, unless the user may see them.
 // The metadata words its errors without knowing the user.
 func (u *User) HideViews(db string, err error) error {
-	if err == nil || !strings.Contains(err.Error(), "materialized view") {
-		return err
+	if err == nil {
+		return nil
 	}
 	text := err.Error()
 	var relations []*meta.Table

@@ -102,7 +102,7 @@ func (o Options) settings() []string {
 		"SET async_threads=0",
 		"SET GLOBAL disable_parquet_prefetching=true",
 		"SET GLOBAL debug_physical_table_scan_execution_strategy='SYNCHRONOUS'",
-		// Frontends of 0.5.0 write their SQL for this rule of DuckDB 1.5.
+		// Doris and MySQL: a division by zero fails no query. Templates that divide by a count rely on it.
 		"SET error_on_division_by_zero=false",
 		// Doris and MySQL: NULL is the smallest value.
 		"SET default_null_order='NULLS_FIRST_ON_ASC_LAST_ON_DESC'",
