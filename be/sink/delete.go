@@ -6,6 +6,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/groupcommit"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
@@ -41,17 +42,8 @@ func (s *Sink) WriteDelete(ctx context.Context, tx Txn, t *meta.Table, parts []*
 // WriteAfterDeletes is Write for a transaction that also has the encoded predicates of DELETEs, which spare its rows.
 func (s *Sink) WriteAfterDeletes(ctx context.Context, tx Txn, t *meta.Table, predicates [][]byte, rows *block.Block) (*Written, error) {
 	w := newWrite(s, tx, t, false, false)
-	if err := w.withoutMirror(); err != nil {
+	if err := w.addDeletes(ctx, t.Partitions, predicates); err != nil {
 		return nil, err
-	}
-	for _, encoded := range predicates {
-		predicate, err := block.DecodePredicate(encoded)
-		if err == nil {
-			err = w.addDelete(ctx, partition.Matching(t, t.Partitions, predicate), encoded)
-		}
-		if err != nil {
-			return nil, err
-		}
 	}
 	if rows.Rows() > 0 {
 		if err := w.add(ctx, rows); err != nil {
@@ -59,6 +51,36 @@ func (s *Sink) WriteAfterDeletes(ctx context.Context, tx Txn, t *meta.Table, pre
 		}
 	}
 	return w.written(), nil
+}
+
+// StreamAfterDeletes is WriteAfterDeletes for the blocks of WriteStream. The predicates reach only the named partitions, if there are names.
+func (s *Sink) StreamAfterDeletes(ctx context.Context, tx Txn, t *meta.Table, partitions []string, predicates [][]byte, next groupcommit.Stream) (*Written, error) {
+	parts, err := t.Named(partitions)
+	if err != nil {
+		return nil, err
+	}
+	w := newWrite(s, tx, t, false, true)
+	if err := w.addDeletes(ctx, parts, predicates); err != nil {
+		return nil, err
+	}
+	return w.addStream(ctx, next)
+}
+
+// addDeletes writes each encoded predicate to those of some partitions in which it may match rows.
+func (w *write) addDeletes(ctx context.Context, parts []*meta.Partition, predicates [][]byte) error {
+	if err := w.withoutMirror(); err != nil {
+		return err
+	}
+	for _, encoded := range predicates {
+		predicate, err := block.DecodePredicate(encoded)
+		if err == nil {
+			err = w.addDelete(ctx, partition.Matching(w.t, parts, predicate), encoded)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (w *write) addDelete(ctx context.Context, parts []*meta.Partition, predicate []byte) error {

@@ -32,7 +32,11 @@ func (s *Sink) LimitStreams(bytes int64) {
 // memory of a few blocks: one is written while the following one is read.
 // Before it asks for a block, the one before was accounted for here.
 func (s *Sink) WriteStream(ctx context.Context, tx Txn, t *meta.Table, next func(context.Context) (*block.Block, error)) (*Written, error) {
-	w := newWrite(s, tx, t, false, true)
+	return newWrite(s, tx, t, false, true).addStream(ctx, next)
+}
+
+func (w *write) addStream(ctx context.Context, next groupcommit.Stream) (*Written, error) {
+	s := w.s
 	// A write that fails ends the reading of the body, with the write's error.
 	// A body that fails lets the write under way end: its context is ctx, not
 	// the group's.

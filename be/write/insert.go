@@ -169,7 +169,7 @@ func (in *Inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, job *
 		return nil, err
 	}
 	defer w.underWay.end(tx.ID)
-	written, err := w.Sink.WriteStream(ctx, tx, t, w.prepareItemRows(tx, t, job.Load, func(ctx context.Context) (*block.Block, error) {
+	rows := func(ctx context.Context) (*block.Block, error) {
 		defer context.AfterFunc(ctx, stopReading)() // a failed write ends the query
 		b, err, ok := next()
 		if !ok {
@@ -181,7 +181,13 @@ func (in *Inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, job *
 		ids, err := w.ids.Fill(ctx, t, b, job.NumbersZero)
 		conv.Numbered(ids.First)
 		return b, err
-	}))
+	}
+	var written *sink.Written
+	if deletes := job.Load.Deletes; deletes != nil { // these rows are stored already, so no quota refuses them
+		written, err = w.Sink.StreamAfterDeletes(ctx, tx, t, job.Load.Partitions, deletes, rows)
+	} else {
+		written, err = w.Sink.WriteStream(ctx, tx, t, w.prepareItemRows(tx, t, job.Load, rows))
+	}
 	if _, read := doriserr.PlaceOf(err); !read && doriserr.Is(err, doriserr.NoBackend) {
 		// The frontend would blame this backend and run the query again on another one, in vain.
 		err = doriserr.New(doriserr.FewReplicas, "%s", err)

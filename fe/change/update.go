@@ -52,9 +52,10 @@ func NewUpdate(env Env, t *meta.Table, stmt *syntax.Change) (*Update, error) {
 }
 
 // OneTable reports whether a statement has neither WITH nor a join.
-func OneTable(stmt *syntax.Change) bool { return stmt.With == nil && !joins(stmt) }
+func OneTable(stmt *syntax.Change) bool { return stmt.With == nil && !Joins(stmt) }
 
-func joins(stmt *syntax.Change) bool {
+// Joins reports whether a statement has other tables in its FROM or USING.
+func Joins(stmt *syntax.Change) bool {
 	return len(stmt.From) > 1 || stmt.From[0] != syntax.Table(stmt.Target)
 }
 
@@ -125,7 +126,7 @@ func (u *Update) Query(limit int) *syntax.Select {
 
 func (u *Update) query(items []*syntax.Item) *syntax.Select {
 	q := &syntax.Select{Clauses: u.stmt.Clauses, Items: items, From: u.stmt.From, Where: u.stmt.Where}
-	if joins(u.stmt) { // an outer join makes up rows
+	if Joins(u.stmt) { // an outer join makes up rows
 		q.Where = allOf(q.Where, &syntax.Unary{Op: syntax.IsNotNull, X: u.column(u.sign)})
 	}
 	return q

@@ -273,7 +273,7 @@ func (l *Lease) of(table *meta.Table) *tableRows {
 }
 
 // NextAttempt is for a backend that writes the result of a query under the lease. A lease has one
-// such query at most, and no other rows for that table.
+// such query at most, and no other rows or predicates for that table.
 func (l *Lease) NextAttempt() *bepb.Turn {
 	l.attempt++
 	return l.forBackend()

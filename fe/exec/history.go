@@ -132,7 +132,7 @@ func (up *updater) warnOfUndeletedHistory(ctx context.Context, u *boundUpdate) {
 		if held == nil || u.stmt.Where == nil || !change.OneTable(u.stmt) {
 			return held
 		}
-		return partition.Matching(u.table, held, up.predicateOf(ctx, u))
+		return partition.Matching(u.table, held, up.predicateOf(ctx, u, u.stmt.Where))
 	})
 }
 

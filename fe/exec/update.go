@@ -69,7 +69,7 @@ func (up *updater) runOnce(ctx context.Context, id [16]byte, sql []byte, w *outp
 		return 0, err
 	}
 	if u.Update == nil {
-		return 0, up.deleteWhere(ctx, u, w)
+		return up.deleteWhere(ctx, u, w)
 	}
 	n, err := up.runUpdate(ctx, id, u)
 	if err != nil {
@@ -117,8 +117,8 @@ func (up *updater) bind(ctx context.Context, sql []byte) (*boundUpdate, error) {
 		})
 	case !stmt.Delete:
 		err = doriserr.New(doriserr.Analysis, "Only unique table could be updated. UPDATE needs a UNIQUE KEY, which %s lacks", u.table.Name)
-	case !change.OneTable(stmt) || stmt.OrderBy != nil || stmt.Limit != nil:
-		err = doriserr.New(doriserr.Unsupported, "DELETE from %s takes PARTITION and WHERE, and no other clause", modelName(u.table))
+	case change.Joins(stmt) || stmt.OrderBy != nil || stmt.Limit != nil:
+		err = doriserr.New(doriserr.Unsupported, "DELETE from %s takes no join, ORDER BY or LIMIT: choose its rows in WHERE, with IN or EXISTS and a subquery", modelName(u.table))
 	}
 	if err == nil && stmt.TooLong && (u.Update == nil || !u.NamesKeys()) {
 		err = syntax.ErrTooLong
@@ -140,7 +140,9 @@ func (up *updater) mayBindByLease(stmt *syntax.Change) bool {
 // the name may belong to another table, whose rows must not be written into the table of u.
 func (up *updater) translateFor(ctx context.Context, u *boundUpdate, query syntax.Query) (*translate.Translated, error) {
 	tr, err := up.translator.translate(ctx, u.sql, query, u.env)
-	if err == nil && !slices.ContainsFunc(tr.Tables, func(r logical.TableRef) bool {
+	now, _ := up.srv.Catalog.TableByID(u.table.ID)
+	altered := now != nil && now.SchemaVersion != u.table.SchemaVersion // the query may name a column that is gone
+	if altered || err == nil && !slices.ContainsFunc(tr.Tables, func(r logical.TableRef) bool {
 		return r.Table.ID == u.table.ID && r.Table.Name == u.table.Name && r.Table.SchemaVersion == u.table.SchemaVersion
 	}) {
 		return nil, doriserr.New(doriserr.SchemaChanged, "table %s was altered or replaced during the statement, try again", u.table.Name)
@@ -216,19 +218,10 @@ func (up *updater) updateUnderLease(ctx context.Context, id [16]byte, u *boundUp
 		limit, room = 0, up.reader.newBuffer(change.MaxRows, foundBytes)
 	}
 	tr, err := up.translateFor(ctx, u, u.Query(limit))
-	// These waits come before the lease, under which the table's writers would wait as well. The lease
-	// itself follows the acknowledged rows of its table.
-	if err == nil {
-		others := slices.DeleteFunc(storedTables(tr), func(t *meta.Table) bool { return t.ID == u.table.ID })
-		err = dispatch.NotStored(up.awaitAcknowledged(ctx, others...))
-	}
-	if err == nil {
-		err = up.reader.awaitWrites(ctx, storedTables(tr)...)
-	}
 	if err != nil {
 		return n, err
 	}
-	reply, err := up.srv.Dispatch.WithLease(ctx, dispatch.LeaseRequest{Read: []*meta.Table{u.table}, Visible: up.visibleWait()}, func(ctx context.Context, t *dispatch.Lease) error {
+	err = up.withLease(ctx, u, tr, func(ctx context.Context, t *dispatch.Lease) error {
 		step, err := up.findRows(ctx, id, u, tr, room, changeStore{up.srv})
 		if errors.Is(err, change.ErrTooLarge) && !u.MayMove() {
 			n, err = up.updateInBulk(ctx, t, u)
@@ -239,8 +232,23 @@ func (up *updater) updateUnderLease(ctx context.Context, id [16]byte, u *boundUp
 		}
 		return err
 	})
-	up.loader.noteCommit(reply)
 	return n, err
+}
+
+// withLease commits what compute writes into the table of u. tr is the query that finds the rows.
+func (up *updater) withLease(ctx context.Context, u *boundUpdate, tr *translate.Translated, compute func(context.Context, *dispatch.Lease) error) error {
+	// These waits come before the lease, under which the table's writers would wait as well. The lease
+	// itself follows the acknowledged rows of its table.
+	others := slices.DeleteFunc(storedTables(tr), func(t *meta.Table) bool { return t.ID == u.table.ID })
+	if err := up.awaitAcknowledged(ctx, others...); err != nil {
+		return dispatch.NotStored(err)
+	}
+	if err := up.reader.awaitWrites(ctx, storedTables(tr)...); err != nil {
+		return err
+	}
+	reply, err := up.srv.Dispatch.WithLease(ctx, dispatch.LeaseRequest{Read: []*meta.Table{u.table}, Visible: up.visibleWait()}, compute)
+	up.loader.noteCommit(reply)
+	return err
 }
 
 // findRows runs tr, the translation of u.Query, and returns the change of the rows that it finds.
@@ -283,7 +291,10 @@ func (up *updater) explain(ctx context.Context, id [16]byte, sql []byte) ([]stri
 		return nil, err
 	}
 	head := u.stmt.Verb() + " " + u.db + "." + u.table.Name
+	var query *syntax.Select
 	switch {
+	case u.Update == nil && up.storedPredicate(ctx, u) == nil:
+		query = rowsOf(u, change.NewCover(u.table, u.stmt.Where).Names(), u.stmt.Where)
 	case u.Update == nil:
 		where := ""
 		if u.stmt.Where != nil {
@@ -292,7 +303,9 @@ func (up *updater) explain(ctx context.Context, id [16]byte, sql []byte) ([]stri
 		return []string{head + " BY STORED PREDICATE", "  " + where}, nil
 	case u.NamesKeys():
 		return []string{head + " BY KEY"}, nil
+	default:
+		query = u.Query(0)
 	}
-	lines, err := up.reader.explain(ctx, id, sql, u.Query(0), false)
+	lines, err := up.reader.explain(ctx, id, sql, query, false)
 	return append([]string{head + " BY QUERY"}, lines...), err
 }

@@ -24,7 +24,7 @@ type View func(f func(*meta.State))
 
 // CheckDelete refuses a DELETE from a table of series whose condition matches the end of a day but not the whole day.
 func CheckDelete(view View, t *meta.Table, predicate block.Predicate) error {
-	if isSeries(view, t) && slices.ContainsFunc(predicate, splitsDay) {
+	if IsSeries(view, t) && slices.ContainsFunc(predicate, splitsDay) {
 		return refusal("DELETE", t, "delete whole days from both tables")
 	}
 	return nil
@@ -33,7 +33,7 @@ func CheckDelete(view View, t *meta.Table, predicate block.Predicate) error {
 // CheckOverwrite refuses an INSERT OVERWRITE of a table of series whose query keeps a part of a day but not its end.
 // The query may read that table, or a copy of it.
 func CheckOverwrite(view View, t *meta.Table, scans []logical.TableRef) error {
-	if !isSeries(view, t) {
+	if !IsSeries(view, t) {
 		return nil
 	}
 	var kept []domain.Set
@@ -58,8 +58,8 @@ func refusal(statement string, t *meta.Table, wholeDays string) error {
 		"delete the period only from samples, or %s, with >= and < at midnight in UTC", statement, t.Name, wholeDays)
 }
 
-// isSeries also accepts a table that no remote write has claimed, such as a restored dump, if it has samples beside it.
-func isSeries(view View, t *meta.Table) bool {
+// IsSeries reports whether PromQL may find samples through t. That includes a table that no remote write has claimed, such as a restored dump, if it has samples beside it.
+func IsSeries(view View, t *meta.Table) bool {
 	if t.HoldsSeries() || t.Name != prometheus.SeriesTable {
 		return t.HoldsSeries() && hasLayout(t)
 	}

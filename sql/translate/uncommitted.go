@@ -66,13 +66,18 @@ func whereNot(tbl *meta.Table, predicates []block.Predicate) string {
 	}
 	matches := make([]string, len(predicates))
 	for i, p := range predicates {
-		tests := make([]string, len(p))
-		for j := range p {
-			tests[j] = termText(tbl, &p[j])
-		}
-		matches[i] = strings.Join(tests, " AND ")
+		matches[i] = Condition(tbl, p)
 	}
 	return " WHERE (" + strings.Join(matches, " OR ") + ") IS NOT TRUE"
+}
+
+// Condition is a predicate as SQL, with backslashes as escapes.
+func Condition(tbl *meta.Table, p block.Predicate) string {
+	tests := make([]string, len(p))
+	for i := range p {
+		tests[i] = termText(tbl, &p[i])
+	}
+	return strings.Join(tests, " AND ")
 }
 
 var termOperators = map[block.Op]string{

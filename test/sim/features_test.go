@@ -112,6 +112,10 @@ var features = []*feature{
 		c := &change{what: a.feature, erases: among(keys), writes: keys[:1]}
 		a.table.run(a.client, c, fmt.Sprintf("BEGIN; DELETE FROM $table WHERE k >= %d AND k <= %d; INSERT INTO $table $rows; COMMIT", keys[0].k, keys[len(keys)-1].k))
 	}},
+	{name: "DELETE by a query", percent: 50, excludes: []string{"unique key"}, every: 4 * time.Second, act: func(_ context.Context, a actor) {
+		keys := a.table.oldKeys(a.rng)
+		a.erase(among(keys), oneOf(a.rng, "%s", "%s", "BEGIN; %s; COMMIT"), "DELETE FROM $table WHERE "+isOneOf(keys))
+	}},
 	{name: "delete sign", percent: 50, needs: []string{"unique key"}, every: 3 * time.Second, act: func(ctx context.Context, a actor) {
 		keys, l := a.table.oldKeys(a.rng), a.table.anyLoad(a.rng)
 		l.columns = "day, k, part, __DORIS_DELETE_SIGN__"

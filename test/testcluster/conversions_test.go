@@ -46,7 +46,9 @@ func TestDeleteWhereConverts(t *testing.T) {
 	}
 	// A SELECT compares these as dates or numbers, which the constant's text would not do.
 	for _, where := range []string{"v < curdate()", "v = 1", "id = 0x31", "id < curdate()"} {
-		s.refused("DELETE FROM t WHERE "+where, "takes only tests of its columns")
+		if plan := s.outcome("EXPLAIN DELETE FROM t WHERE " + where); !strings.Contains(plan, "BY QUERY") {
+			t.Errorf("%s: %s", where, plan)
+		}
 	}
 	s.refused("DELETE FROM t WHERE day = '2023-02-29'", "Incorrect DATETIME value")
 }

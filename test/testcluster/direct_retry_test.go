@@ -105,6 +105,12 @@ func mergedPoints(s *session, a, b sender) {
 	s.exec("DELETE FROM merged.m WHERE host = 'b'")
 	a.want(path, "m,host=b v=2i 1000\nm,host=a,zone=x v=1i 1000", 204, "")
 	s.want("SELECT host, v, w FROM merged.m ORDER BY 1", "a,1,NULL", "a,1,NULL", "b,2,NULL")
+
+	// The points that a DELETE stores again are still merged with later ones.
+	a.want(path, "m,host=c f=1 5000\nm,host=c f=2 6000\nm,host=d f=2 5000\nm,host=d f=1 6000", 204, "")
+	s.exec("DELETE FROM merged.m WHERE f = 1")
+	a.want(path, "m,host=c v=7i 6000", 204, "")
+	s.want("SELECT host, f, v FROM merged.m WHERE host > 'b' ORDER BY 1", "c,2,7", "d,2,NULL")
 }
 
 func layoutsOfPoints(s *session, a, b sender) {
@@ -168,6 +174,8 @@ func resentAfterRemoval(s *session, a, b sender) {
 			{"DELETE FROM m WHERE v = 2; ALTER TABLE m DROP PARTITION p19700101000000; RECOVER PARTITION p19700101000000 FROM m", true},
 			{"DELETE FROM m WHERE v = 7", true},
 			{"DELETE FROM m WHERE v = 1", true},
+			{"DELETE FROM m WHERE v = 1 OR v = 3", true},
+			{"BEGIN; DELETE FROM m WHERE v % 2 = 0 AND v > 0; COMMIT", true},
 			{"DELETE FROM m WHERE v = 2; DELETE FROM m WHERE v = 3", true},
 			{"DELETE FROM m PARTITION p19700102000000 WHERE v > 0", true},
 			{"BEGIN; DELETE FROM m WHERE v = 1; INSERT INTO m (time, v) VALUES ('1970-01-01 12:00', 0); COMMIT", true},

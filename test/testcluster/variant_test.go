@@ -71,7 +71,6 @@ const variantQueries = `
 	SELECT DATA_TYPE FROM information_schema.columns WHERE TABLE_NAME = 'made' AND COLUMN_NAME = 'o' => variant
 	SELECT array_map(x -> v['s'], [1]), CASE v['s'] WHEN 'GET' THEN v['n'] END, nullif(v['n'], 10), lag(v['s'], 1, 'no') OVER (ORDER BY k) FROM t WHERE k = 1 => ["GET"],10,NULL,no
 	WITH RECURSIVE r(x) AS (SELECT v FROM t WHERE k = 1 UNION ALL SELECT x['o'] FROM r WHERE x['o'] IS NOT NULL) SELECT x['x'] FROM r ORDER BY 1 => NULL true
-	DELETE FROM t WHERE v['s'] = 'GET' !! takes only tests of its columns
 	DELETE FROM t WHERE v IS NULL
 	SELECT count(*), count(v['n']) FROM t => 6,5
 	CREATE TABLE bad (v VARIANT, k INT) DUPLICATE KEY(v) DISTRIBUTED BY HASH(k) !! key column[v]
