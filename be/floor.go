@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"slices"
 	"time"
 
 	"dorisgo/internal/retry"
@@ -42,4 +43,25 @@ func (n *Node) isAtFloor(ctx context.Context) bool {
 	defer cancel()
 	status, _ := n.cfg.Leader.Status(ctx) // one that does not answer has no level
 	return status.GetFeatureLevel() >= n.cfg.MinLevel
+}
+
+// convertFiles brings the files of early releases into today's form, unless an earlier start has. After a failure the
+// backend serves its other tablets, so that an operator can drop tables to make room, and the next start tries again.
+func (n *Node) convertFiles(ctx context.Context) {
+	next := n.identity
+	next.Converted = nil
+	for _, d := range n.Engine.Roots() {
+		next.Converted = append(next.Converted, d.UUID.String())
+	}
+	if slices.Equal(next.Converted, n.identity.Converted) {
+		return
+	}
+	n.front.While("this backend is converting the files of early releases")
+	if err := n.Engine.ConvertFiles(ctx); err != nil {
+		n.log.Error("some files were not converted, and cannot be read if an early release wrote them: remove the cause, and restart this backend", "err", err)
+		return
+	}
+	if writeIdentity(n.cfg.FS, n.cfg.Roots, next) == nil { // or else the next start looks again
+		n.identity = next
+	}
 }

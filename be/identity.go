@@ -37,6 +37,9 @@ type identity struct {
 	OldWALs []string `json:"old_wals,omitempty"`
 	// OldTxns are the transactions that had pending rowsets here when MetaEpoch last rose.
 	OldTxns []int64 `json:"old_txns,omitempty"`
+	// Converted are the UUIDs of the storage roots when convertFiles last succeeded. A release that would
+	// take in old files as they are does not know this field, and so drops it.
+	Converted []string `json:"converted,omitempty"`
 }
 
 // who is this BE as other nodes know it.

@@ -47,12 +47,13 @@ func TestDivideMemory(t *testing.T) {
 // measured is a codec that notes the size of blocks.
 type measured struct {
 	rowio.Codec
-	// widest is the largest block that a publish has written.
+	// widest is the largest block that was written while on was set.
+	on     bool
 	widest int
 }
 
 func (s *measured) Write(ctx context.Context, path string, spec *rowfile.Spec) (parquet.Info, error) {
-	if blocks := spec.Blocks; storage.ForPublish(ctx) {
+	if blocks := spec.Blocks; s.on {
 		spec.Blocks = iter.Seq2[*block.Block, error](func(yield func(*block.Block, error) bool) {
 			blocks(func(b *block.Block, err error) bool {
 				if err == nil {
@@ -96,6 +97,7 @@ func TestPartialUpdateOfWideRows(t *testing.T) {
 	}
 	u.publish(fill(0, bytes.Repeat([]byte("x"), size)))
 	u.columns = append(slices.Clone(upsertColumns), rowset.GivenColumn)
+	codec.on = true
 	u.publish(fill(1, nil))
 	if codec.widest == 0 || codec.widest > 8<<20 {
 		t.Errorf("the largest step had %d bytes", codec.widest)

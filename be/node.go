@@ -42,6 +42,7 @@ import (
 	"dorisgo/internal/egress"
 	"dorisgo/internal/health"
 	"dorisgo/internal/httpport"
+	"dorisgo/internal/migrate"
 	"dorisgo/internal/origin"
 	"dorisgo/internal/pulse"
 	"dorisgo/internal/retry"
@@ -165,7 +166,6 @@ type Node struct {
 
 	audit        *audit.Events
 	queries      *duck.DB
-	oldFiles     oldFiles
 	exporter     *export.Exporter
 	policies     *policies
 	buckets      buckets
@@ -284,6 +284,10 @@ func (n *Node) begin(ctx context.Context) error {
 	if err := n.reportLoss(ctx); err != nil {
 		return err
 	}
+	n.convertFiles(ctx)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	return n.serve()
 }
 
@@ -305,7 +309,7 @@ func (c *Config) files() rowfile.Codec {
 	return sized
 }
 
-// openEngines opens DuckDB: one instance for queries, and those that read the files of older releases.
+// openEngines opens DuckDB for queries, and the reader of users' files.
 func (n *Node) openEngines() (err error) {
 	if n.cfg.NoQueries {
 		n.files, err = files.New(files.Config{Dial: n.cfg.DialS3, Logger: n.log})
@@ -330,15 +334,7 @@ func (n *Node) openEngines() (err error) {
 		return fmt.Errorf("cannot open the query engine: %w", err)
 	}
 	n.files, err = files.New(files.Config{Host: n.cfg.Host, Directory: n.cfg.UserFiles, PodIdentity: n.cfg.PodIdentity, Dial: n.cfg.DialS3, Duck: n.queries, Scratch: scratch, Room: n.resultFiles, Logger: n.log})
-	if err != nil {
-		return err
-	}
-	old := n.cfg.Duck
-	old.MemoryLimitBytes = n.cfg.flushMemory()
-	if n.oldFiles, err = openOldFiles(old); err != nil {
-		return fmt.Errorf("cannot open the engine for the files of older releases: %w", err)
-	}
-	return nil
+	return err
 }
 
 // openLoadEngine opens the engine of loads with expressions, at the first one:
@@ -365,7 +361,8 @@ func (n *Node) open(ctx context.Context) (err error) {
 	n.buckets.byLocation = map[string]openBucket{}
 	so.Objects = &cold.Client{Find: n.findBucket, CacheBytes: min(n.cfg.ScanCache, maxColdCache)}
 	if !n.cfg.NoQueries {
-		so.Files.TempDir, so.Files.ReadOld = n.cfg.Duck.TempDir, n.oldFiles.read
+		so.Files.TempDir = n.cfg.Duck.TempDir
+		so.Convert = migrate.Files{Duck: n.queries}.Convert
 	}
 	for _, r := range n.cfg.Roots {
 		so.Roots = append(so.Roots, storage.Root{Path: r})
@@ -656,10 +653,8 @@ func (n *Node) close() error {
 		errs = append(errs, n.Engine.Close())
 	}
 	errs = append(errs, n.Expressions.Close())
-	for _, db := range []*duck.DB{n.queries, n.oldFiles.publishes, n.oldFiles.others} {
-		if db != nil {
-			errs = append(errs, db.Close())
-		}
+	if n.queries != nil {
+		errs = append(errs, n.queries.Close())
 	}
 	if n.Engine != nil {
 		n.Engine.Objects().Wait()

@@ -2,9 +2,7 @@ package be
 
 import (
 	"context"
-	"errors"
 
-	"dorisgo/block/parquet"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage/rowfile"
 )
@@ -20,9 +18,6 @@ func (n *Node) buildIndex(ctx context.Context, r *bepb.BuildIndexRequest) error 
 	}
 	return n.Engine.RewriteFiles(ctx, r.TabletId, func(f rowfile.File) (bool, error) {
 		file, reader, err := rowfile.Open(ctx, f)
-		if errors.Is(err, parquet.ErrForeign) {
-			return true, nil
-		}
 		if err != nil {
 			return false, err
 		}

@@ -6,6 +6,8 @@ import (
 	"errors"
 
 	"dorisgo/storage/replica"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
 )
 
 // ViewForClone is replica.Replica.ViewForClone. doriserr.VersionGone also says that the tablet cannot be
@@ -60,6 +62,17 @@ func (e *Engine) BeginClone(ctx context.Context, partitionID, base int64, r Tabl
 		return nil, err
 	}
 	return &Clone{c, e.opts.InlineBatchBytes, part, r.ReplicaID}, nil
+}
+
+// Add takes a rowset whose data have arrived, and passes it through Options.Convert. data is as in replica.Clone.Data.
+func (c *Clone) Add(ctx context.Context, rs *tablet.Rowset, data []byte) error {
+	c.Rowsets = append(c.Rowsets, rs)
+	c.Data[rs.ID] = data
+	return c.part.e.opts.Convert(ctx, c.Replica.Store, rs, func(rec *rowset.Record, sums []byte) error {
+		rs.Record = *rec
+		c.Data[rs.ID] = sums
+		return nil
+	})
 }
 
 // Finish switches what has arrived into the replica, durably and in one batch. The rowsets after the
@@ -118,7 +131,7 @@ func (c *Clone) replay(ctx context.Context, through int64, unlock bool) error {
 	}
 	entries, err := keptEntries(c.part, c.Replica.Root)
 	if err == nil {
-		err = c.Replay(forPublish(ctx), v, through, entries)
+		err = c.Replay(ctx, v, through, entries)
 	}
 	return errors.Join(err, v.Close())
 }

@@ -20,13 +20,11 @@ import (
 	"dorisgo/storage"
 	"dorisgo/storage/clone"
 	"dorisgo/storage/cold"
-	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/salvage"
 	"dorisgo/storage/storagetest"
 	"dorisgo/storage/tablescan"
 	"dorisgo/storage/tablet"
-	"dorisgo/value"
 )
 
 // cool moves a tablet's rows through a version to its engine's bucket.
@@ -186,23 +184,6 @@ func TestCold(t *testing.T) {
 			if len(r.bucket.Objects()) > 0 {
 				t.Error("it was uploaded")
 			}
-		},
-		"a file that only DuckDB reads is rewritten first": func(t *testing.T, r *coldReplica) {
-			r.o.Files.ReadOld = func(context.Context, rowfile.File, []value.Column) rowfile.Blocks {
-				b := block.New(value.Types(cols))
-				b.Col(0).AppendInt64(200)
-				b.EndRow()
-				return rowfile.One(b, nil)
-			}
-			r.cool().restart()
-			old := rows(3, 3, coldTablet, 200)
-			old.File, old.Data = true, []byte("PAR1 of 0.1.0\x08\x00\x00\x00PAR1")
-			old.Checksum, r.want = rowset.Checksum(old.Data), append(r.want, 200)
-			load(t, r.Engine, 3, 3, old)
-			r.o.Files.ReadOld = nil
-			r.cool().restart()
-			r.wantState(2, false)
-			check(t, r.read())
 		},
 		"starts, loads, merges, checks and clones need no S3": func(t *testing.T, r *coldReplica) {
 			r.cool().onRequest(func(_ context.Context, verb, name string) error {

@@ -20,6 +20,8 @@ import (
 	"dorisgo/storage/disk"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowio"
+	"dorisgo/storage/rowset"
+	"dorisgo/storage/tablet"
 )
 
 // Root names a storage root.
@@ -110,6 +112,8 @@ type Options struct {
 	// by size as the two options above say; nil for never. It may be asked often and
 	// change its answers.
 	TimeSeries func(partitionID int64) (compaction.TimeSeries, bool)
+	// Convert is for ConvertFiles and for the files that clones bring; nil converts nothing.
+	Convert rowio.Converter
 	// OnlyReplica reports whether a tablet has no replica elsewhere; nil for never. It is asked
 	// only of damaged ones.
 	OnlyReplica func(tabletID int64) bool
@@ -150,6 +154,11 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	if o.FS == nil {
 		o.FS = vfs.Default
+	}
+	if o.Convert == nil {
+		o.Convert = func(context.Context, *rowio.Store, *tablet.Rowset, func(*rowset.Record, []byte) error) error {
+			return nil
+		}
 	}
 	o.Files.FS = o.FS
 	sized := rowfile.Sized(1 << 30)

@@ -48,6 +48,7 @@ func (g *gatedReads) Read(ctx context.Context, f rowfile.File, cols []value.Colu
 type gatedWrites struct {
 	rowio.Codec
 	open   chan struct{}
+	shut   atomic.Bool
 	writes atomic.Int32
 }
 
@@ -57,7 +58,7 @@ func (g *gatedWrites) wrap(c rowio.Codec) rowio.Codec {
 }
 
 func (g *gatedWrites) Write(ctx context.Context, path string, spec *rowfile.Spec) (parquet.Info, error) {
-	if storage.ForPublish(ctx) {
+	if g.shut.Load() {
 		g.writes.Add(1)
 		<-g.open
 	}
@@ -159,8 +160,10 @@ func TestPublishOutgrowsItsPool(t *testing.T) {
 			return p
 		}
 		var wg sync.WaitGroup
+		publish(t, e, version(1, 2, 100, ""))
+		publish(t, e, version(2, 2, 100, ""))
+		gate.shut.Store(true)
 		for _, id := range []int64{1, 2} {
-			publish(t, e, version(id, 2, 100, ""))
 			update := version(id, 3, 1, "ggogi")
 			wg.Go(func() {
 				if holes, err := e.Publish(t.Context(), update); err != nil || len(holes) > 0 {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"dorisgo/doriserr"
 	"dorisgo/storage/disk"
 	"dorisgo/storage/record"
 	"dorisgo/storage/repair"
@@ -174,7 +175,7 @@ func (rec *recovery) live(_, v []byte) error {
 // another length.
 func (rec *recovery) name(t *replica.Replica, r *rowset.Record, damaged *bool) {
 	if r.Kind == rowset.File {
-		rec.named.Files[t.Store.Path(r.ID)] = repair.File{Bytes: r.FileBytes, Damaged: damaged}
+		rec.named.Files[t.Store.Path(r.ID)] = repair.File{Bytes: r.FileBytes, Checksum: r.FileChecksum, Damaged: damaged}
 	}
 }
 
@@ -295,7 +296,8 @@ func (e *Engine) finishRecovery(ctx context.Context) error {
 		if err := t.CountDead(); err != nil {
 			return fmt.Errorf("cannot count the dead rows of tablet %d: %w", t.TabletID, err)
 		}
-		if err := e.partition(t.PartitionID).lockAndFill(t); err != nil && !t.Root.ReadOnly {
+		// A version that needs an unsupported file waits for ConvertFiles.
+		if err := e.partition(t.PartitionID).lockAndFill(t); err != nil && !t.Root.ReadOnly && !doriserr.Is(err, doriserr.Unsupported) {
 			return fmt.Errorf("cannot publish the missing versions of tablet %d: %w", t.TabletID, err)
 		}
 		t.WantMerges()

@@ -210,7 +210,7 @@ func (u upserts) mergePoints(e *Engine, decided *upsert, rowsets []*pendingRowse
 	}
 	decided.whole = u.newCompletion(e, t)
 	oldest := entry.CountsAs != 0 // the copy of a schema change, or a lost group that was found again
-	err := decided.whole.MergePoints(forPublish(context.Background()), t.Series(), open, nodesOf(rowsets), version, oldest)
+	err := decided.whole.MergePoints(context.Background(), t.Series(), open, nodesOf(rowsets), version, oldest)
 	if before == nil {
 		return err
 	}
@@ -238,7 +238,7 @@ func (u upserts) indexKeys(e *Engine, decided *upsert, rowsets []*pendingRowset,
 	}
 	for i := 0; i < len(rowsets) && err == nil; i++ {
 		// Not the order's context: a version that outlasts it would never be published.
-		if ctx, rs := forPublish(context.Background()), (&tablet.Rowset{Record: rowsets[i].Record}); whole != nil {
+		if ctx, rs := context.Background(), (&tablet.Rowset{Record: rowsets[i].Record}); whole != nil {
 			before := t.ViewLive()
 			err = errors.Join(whole.Add(ctx, p, *e.fetching(before), rs, version), before.Close())
 		} else {
@@ -254,13 +254,3 @@ func (u upserts) indexKeys(e *Engine, decided *upsert, rowsets []*pendingRowset,
 	decided.Publish, decided.whole = p, whole
 	return err
 }
-
-type publishKey struct{}
-
-func forPublish(ctx context.Context) context.Context {
-	return context.WithValue(ctx, publishKey{}, true)
-}
-
-// ForPublish reports whether a file is read to publish rows. They are committed and cannot
-// be refused any more, so the call should neither wait for other work nor fail for lack of memory.
-func ForPublish(ctx context.Context) bool { return ctx.Value(publishKey{}) != nil }

@@ -4,8 +4,7 @@
 // The Thrift codec, the encodings and the Bloom filters are those of parquet-go. Its own writer
 // takes rows or values one by one, and could not copy a column chunk from a block's vectors.
 //
-// A Reader reads only what a Writer wrote, and says ErrForeign of other files. Among them are
-// those of releases 0.1.0 and 0.2.0, which DuckDB wrote.
+// A Reader reads only what a Writer wrote, and says ErrForeign of other files.
 //
 // Start with writer.go (row groups) and encode.go (one column of one), then reader.go and merge.go.
 // regroup.go, slice.go and series.go merge files so that the rows of each series lie together.

@@ -17,7 +17,8 @@ import (
 )
 
 // ErrForeign says that a file was not written by a Writer, or by a newer one.
-var ErrForeign = errors.New("the Parquet file was written by another program")
+var ErrForeign error = doriserr.New(doriserr.Unsupported,
+	"the Parquet file was written by another release. A backend converts such files when it starts: its log says why it could not")
 
 func corrupt(format string, args ...any) error {
 	return doriserr.New(doriserr.Corrupt, "the Parquet file is damaged: "+format, args...)

@@ -28,9 +28,6 @@ func (s *request) replaceTable(ctx context.Context, st *ddl.ReplaceTable) error 
 	if err := cmp.Or(err, errOld, errWith); err != nil {
 		return err
 	}
-	if err := s.PinViews(ctx, s.user, old, with); err != nil {
-		return err
-	}
 	if err := s.AwaitAcknowledged(ctx, ChangeTimeout, with); err != nil {
 		return doriserr.Wrap(doriserr.KindOf(err), err, "nothing was replaced: rows of table %s are not visible yet", with.Name)
 	}

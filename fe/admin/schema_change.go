@@ -40,9 +40,6 @@ func (s *request) alterDefinition(ctx context.Context, st *ddl.AlterTable) error
 		if err := s.checkColdRewrite(ctx, t, def, st.Distribution != nil); err != nil {
 			return nil, err
 		}
-		if err := s.PinViews(ctx, s.user, t, def); err != nil {
-			return nil, err
-		}
 		return &meta.AlterTable{Table: def, Distributed: st.Distribution != nil, TimeoutMs: st.Timeout.Milliseconds(), InitialsFit: true}, nil
 	})
 	switch {

@@ -47,6 +47,8 @@ type Jobs struct {
 	Reserve func(context.Context, meta.Command) (done func(), err error)
 	// TakeIDs is autoid.Counters.Take.
 	TakeIDs func(context.Context, *fepb.TakeIDsRequest) (*fepb.TakeIDsReply, error)
+	// Migrate changes saved tables and views of early releases before they are restored into a database; it may be nil.
+	Migrate func(db string, saved []*meta.Table)
 	// Every is the pause between polls of the jobs, and the first one between attempts.
 	Every time.Duration
 

@@ -325,6 +325,9 @@ func (r *run) restore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if r.Migrate != nil {
+		r.Migrate(r.job.DB, p.tables)
+	}
 	if err := r.skipSavedIDs(ctx, p); err != nil {
 		return err
 	}

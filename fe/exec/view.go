@@ -76,11 +76,6 @@ func (ve *viewEditor) store(ctx context.Context, st *ddl.PutView, v *meta.Table)
 		}
 		c.Mode = meta.CreateView // somebody may create it meanwhile
 	}
-	if old != nil && (c.Mode == meta.AlterView || c.Mode == meta.CreateOrReplaceView) {
-		if err := ve.srv.Admin.PinViews(ctx, ve.user, old, c.View); err != nil {
-			return err
-		}
-	}
 	if v.History() != nil { // loads may now store rows that the table's ttl has passed
 		return ve.srv.Admin.ChangeForLoads(ctx, ve.user, c)
 	}

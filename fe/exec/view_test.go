@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"dorisgo/internal/migrate"
 	"dorisgo/meta"
 )
 
@@ -48,7 +49,8 @@ func TestViewsOfEarlierReleasesArePinned(t *testing.T) {
 		{"SELECT n FROM t, u", "n", "ALTER TABLE u RENAME COLUMN m n", "SELECT `t`.`n` FROM t, u"},
 		{"SELECT n FROM t, base", "n", "ALTER VIEW base AS SELECT 1 n", "SELECT `t`.`n` FROM t, base"},
 		{"SELECT k FROM (SELECT * FROM t) x", "k", "ALTER TABLE t RENAME COLUMN n o", "SELECT k FROM (SELECT `k` FROM t) x"},
-		{"SELECT k FROM (SELECT DISTINCT * FROM t) x", "k", "ALTER TABLE t RENAME COLUMN n o", "SELECT k FROM (SELECT DISTINCT `k`, `o` FROM t) x"},
+		{"SELECT k FROM (SELECT DISTINCT * FROM t) x", "k", "ALTER TABLE t ADD COLUMN o INT", "SELECT k FROM (SELECT DISTINCT `k`, `n` FROM t) x"},
+		{"SELECT * FROM missing", "k", "SELECT 1", "SELECT * FROM missing"},
 		// These have seen n added.
 		{"SELECT *, 1 one FROM t", "k one", "SELECT 1", "SELECT `k`, 1 AS `one` FROM t"},
 		{"SELECT DISTINCT * FROM t", "k", "SELECT 1", "SELECT c0 AS `k` FROM (SELECT DISTINCT `k`, `n` FROM t) AS q (c0, c1)"},
@@ -60,10 +62,25 @@ func TestViewsOfEarlierReleasesArePinned(t *testing.T) {
 			old.Columns = append(old.Columns, meta.Column{Name: name})
 		}
 		w.do(t, &meta.PutView{DB: "db", View: old})
+		if err := migrate.Views(t.Context(), w, w.server.Catalog.NewUser("root", "").Env(), w.Change); err != nil {
+			t.Fatal(err)
+		}
 		must(t, run, c.change)
 		shown := must(t, run, "SHOW CREATE VIEW v")
 		if got := *shown.Rows[0][1]; got != "CREATE VIEW `v` AS "+c.want {
 			t.Errorf("%s, after %s: %s", c.query, c.change, got)
 		}
+	}
+}
+
+// A restored view reads the tables that come with it, and those that are there already.
+func TestViewsInOldBackupsArePinned(t *testing.T) {
+	w, run := startAsRoot(t)
+	must(t, run, "CREATE DATABASE db", "CREATE DATABASE saved", "CREATE TABLE saved.t (k INT, n INT)", "CREATE TABLE db.u (j INT)")
+	table, _ := w.server.Catalog.Table("saved", "t")
+	view := &meta.Table{Name: "v", Columns: []meta.Column{{Name: "n"}, {Name: "j"}}, View: &meta.View{Query: "SELECT n, j FROM t, u", Outputs: []string{"n", "j"}}}
+	migrate.SavedViews("db", []*meta.Table{new(*table), view}, w.server.Catalog.NewUser("root", "").Env())
+	if got := view.View.Query; got != "SELECT `t`.`n`, `u`.`j` FROM t, u" {
+		t.Error(got)
 	}
 }

@@ -38,15 +38,6 @@ func (s *request) retyped(db string, t *meta.Table) *meta.Table {
 	return &v
 }
 
-// pinned is a view with a text from which a copy gets the same columns. That is the stored text,
-// unless a release up to 0.4.0 stored it. An invalid view stays as it is.
-func (s *request) pinned(db string, v *meta.Table) *meta.Table {
-	if pinned, err := translate.PinView(db, v, s.user.Env()); err == nil {
-		return pinned
-	}
-	return v
-}
-
 // maySeeQuery refuses a user who may not see how a view is defined.
 func (s *request) maySeeQuery(db string, v *meta.Table) error {
 	return s.user.Check("SHOW CREATE VIEW", meta.Scope{DB: db, Table: v.Name})
@@ -69,7 +60,7 @@ func showCreateView(_ context.Context, s *request, st *ddl.Show) (*Result, error
 	}
 	return &Result{
 		Columns: []string{"View", "Create View", "character_set_client", "collation_connection"},
-		Rows:    [][]string{{v.Name, ddl.CreateViewText(s.pinned(db, v)), session.Charset, session.Collation}},
+		Rows:    [][]string{{v.Name, ddl.CreateViewText(v), session.Charset, session.Collation}},
 	}, nil
 }
 
@@ -89,7 +80,7 @@ func showView(ctx context.Context, s *request, st *ddl.Show) (*Result, error) {
 			continue
 		}
 		if _, reads, err := translate.BindView(db, v, s.user.Env()); err == nil && slices.Contains(reads, t.ID) {
-			r.Rows = append(r.Rows, []string{v.Name, ddl.CreateViewText(s.pinned(db, v))})
+			r.Rows = append(r.Rows, []string{v.Name, ddl.CreateViewText(v)})
 		}
 	}
 	return r, ctx.Err()
@@ -101,7 +92,7 @@ func (r *schemaReader) views(db string, v *meta.Table) {
 	}
 	query := ""
 	if r.s.maySeeQuery(db, v) == nil {
-		query = token.ForClient(r.s.pinned(db, v).View.Query)
+		query = token.ForClient(v.View.Query)
 	}
 	r.add(internal, db, v.Name, query, "NONE", "NO", v.View.Definer+"@%", "DEFINER", charset, collation)
 }

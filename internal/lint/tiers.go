@@ -9,7 +9,7 @@ var tiers = [][]string{
 	3: {"internal/audit", "load", "groupcommit", "storage", "txnmgr", "fe/tabletsched", "query"},
 	// query/exec stands above storage, whose snapshots it pins and reads, and load,
 	// whose programs it makes.
-	4: {"query/exec", "query/files", "query/point", "query/scan", "client", "direct"},
+	4: {"internal/migrate", "query/exec", "query/files", "query/point", "query/scan", "client", "direct"},
 	5: {"fe", "be"},
 	6: {"standalone", "bench"},
 	7: {"cmd/dorisgo", "test", "internal/lint", "examples", "docs"},

@@ -59,10 +59,6 @@ func TestCapProcess(t *testing.T) {
 		}
 	}
 	CapProcess(1)
-	reserved, _ := open(t, func(o *Options) { o.Reserved, o.Threads = true, 1 }) // it opens at the first publish
-	if got := single(t, reserved, &Query{SQL: "SELECT sum(length(repeat('a', 10000 + i::INT)))::BIGINT " + rows}); got != 22576128 {
-		t.Errorf("a reserved engine: %d", got)
-	}
 	if err := d.Close(); err != nil {
 		t.Error(err)
 	}

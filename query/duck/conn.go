@@ -52,9 +52,6 @@ func (c *conn) call(ctx context.Context, fn func() error) error {
 	if err := ended(ctx); err != nil {
 		return err
 	}
-	if c.in.reserved {
-		defer passCap()() // with one thread, DuckDB works on its caller's
-	}
 	if c.in.spare {
 		defer raiseCap()()
 	}

@@ -33,7 +33,7 @@ type DB struct {
 	inner *DB
 
 	mu     sync.Mutex
-	in     *instance // nil once closed, and before the first use if it is lazy
+	in     *instance // nil once closed, and in a sibling before its first use
 	active sync.WaitGroup
 }
 
@@ -48,13 +48,11 @@ func Open(o Options) (*DB, error) {
 			return nil, fmt.Errorf("duck: %w", err)
 		}
 	}
-	d := &DB{opts: o, slots: share.NewQueue(o.MaxConcurrent), turns: &turns{demand: demand{writes: o.Writes}}}
-	if !o.Lazy {
-		var err error
-		if d.in, err = openInstance(o); err != nil {
-			return nil, err
-		}
+	in, err := openInstance(o)
+	if err != nil {
+		return nil, err
 	}
+	d := &DB{opts: o, in: in, slots: share.NewQueue(o.MaxConcurrent), turns: &turns{demand: demand{writes: o.Writes}}}
 	d.small, d.spare = d.newSmall(), d.newSpare()
 	d.inner = d.newInner()
 	d.lifetime, d.end = context.WithCancelCause(context.Background())

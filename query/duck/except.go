@@ -14,7 +14,7 @@ import (
 // puts into a table with the given name.
 func (c *conn) scanExcept(ctx context.Context, table string, cols []value.Column, files []File) (string, error) {
 	by := files[0].ExceptBy
-	return c.joinList(ctx, table, files[0].join(), scanFiles(slices.Concat(cols, by), files, false), by, files[0].Except)
+	return c.withoutList(ctx, table, scanFiles(slices.Concat(cols, by), files, false), by, files[0].Except)
 }
 
 // scanDeleted is scanExcept for a file's Deleted.
@@ -25,11 +25,11 @@ func (c *conn) scanDeleted(ctx context.Context, table string, cols []value.Colum
 		list.Col(0).AppendInt64(int64(n))
 		list.EndRow()
 	}
-	return c.joinList(ctx, table, f.join(), scanFiles(cols, []File{f}, true, by[0].Name), by, list)
+	return c.withoutList(ctx, table, scanFiles(cols, []File{f}, true, by[0].Name), by, list)
 }
 
-// joinList joins a scan of files with a list on the columns by, which the result leaves out.
-func (c *conn) joinList(ctx context.Context, table, join, scan string, by []value.Column, list *block.Block) (string, error) {
+// withoutList takes the rows that a list names out of a scan of files, and then the columns by which it names them.
+func (c *conn) withoutList(ctx context.Context, table, scan string, by []value.Column, list *block.Block) (string, error) {
 	if err := c.createTable(ctx, table, by); err != nil {
 		return "", err
 	}
@@ -40,14 +40,6 @@ func (c *conn) joinList(ctx context.Context, table, join, scan string, by []valu
 	for _, col := range by {
 		names = append(names, quoteIdent(col.Name))
 	}
-	return fmt.Sprintf("SELECT f.* EXCLUDE (%[1]s) FROM (%[2]s) AS f %[4]s %[3]s USING (%[1]s)",
-		strings.Join(names, ", "), scan, quoteIdent(table), join), nil
-}
-
-// join is how a file meets its list of rows.
-func (f *File) join() string {
-	if f.Inverted {
-		return "SEMI JOIN"
-	}
-	return "ANTI JOIN"
+	return fmt.Sprintf("SELECT f.* EXCLUDE (%[1]s) FROM (%[2]s) AS f ANTI JOIN %[3]s USING (%[1]s)",
+		strings.Join(names, ", "), scan, quoteIdent(table)), nil
 }

@@ -23,9 +23,9 @@ type instance struct {
 	// tempDir is its own directory in Options.TempDir, made on first use: all instances
 	// give their spill files the same names. It is empty if Options.TempDir is.
 	tempDir string
-	// memory is Options.MemoryLimitBytes, reserved Options.Reserved, and spare Options.spare.
-	memory          int64
-	reserved, spare bool
+	// memory is Options.MemoryLimitBytes, and spare Options.spare.
+	memory int64
+	spare  bool
 	// disabled counts, for each list of optimizers, the reasons to keep the list off. optimizersMu guards it.
 	disabled     map[string]int
 	optimizersMu sync.Mutex
@@ -49,7 +49,7 @@ func RemoveLeftovers(tempDir string) error {
 }
 
 func openInstance(o Options) (*instance, error) {
-	if o.Reserved || o.spare {
+	if o.spare {
 		defer passCap()()
 	}
 	if o.TempDir != "" {
@@ -65,7 +65,7 @@ func openInstance(o Options) (*instance, error) {
 	if mapping.OpenExt("", &db, cfg, &msg) == mapping.StateError {
 		return nil, fmt.Errorf("duck: cannot open an instance: %s", msg)
 	}
-	in := &instance{db: db, tempDir: o.TempDir, memory: o.MemoryLimitBytes, reserved: o.Reserved, spare: o.spare, refs: 1, closed: make(chan struct{})}
+	in := &instance{db: db, tempDir: o.TempDir, memory: o.MemoryLimitBytes, spare: o.spare, refs: 1, closed: make(chan struct{})}
 	in.disabled = map[string]int{}
 	if list := o.disabledOptimizers(); list != "" {
 		in.disabled[list] = 1

@@ -73,10 +73,11 @@ func filesIn(t *testing.T, dir string) []string {
 	return paths
 }
 
-// TestALazyDBOpensAtItsFirstQuery, and never once it is closed.
-func TestALazyDBOpensAtItsFirstQuery(t *testing.T) {
+// TestASiblingOpensAtItsFirstQuery, and never once it is closed.
+func TestASiblingOpensAtItsFirstQuery(t *testing.T) {
 	for _, used := range []bool{false, true} {
-		d, _ := open(t, func(o *Options) { o.Lazy = true })
+		first, _ := open(t)
+		d := first.sibling(first.opts)
 		if d.in != nil {
 			t.Fatal("it has an instance already")
 		}

@@ -24,11 +24,6 @@ type Options struct {
 	Threads int
 	// MaxConcurrent is how many queries may be open; later ones wait. 0 means 8.
 	MaxConcurrent int
-	// Reserved is for work that must not fail: neither MemoryLimitBytes nor CapProcess refuses
-	// anything. Threads must be 1.
-	Reserved bool
-	// Lazy leaves DuckDB unopened until a call needs it.
-	Lazy bool
 	// Writes returns a count that grows with each write of rows on the node. Long queries and background
 	// scans make way for those writes. It may be nil.
 	Writes func() int64
@@ -60,9 +55,6 @@ func (o Options) withDefaults() Options {
 }
 
 func (o Options) validate() error {
-	if o.Reserved && o.Threads != 1 {
-		return fmt.Errorf("duck: a reserved engine has one thread, not %d", o.Threads)
-	}
 	for _, d := range append([]string{o.TempDir}, o.Dirs...) {
 		if d != "" && !filepath.IsAbs(d) {
 			return fmt.Errorf("duck: directory %q is not absolute", d)
@@ -86,9 +78,6 @@ func (o Options) settings() []string {
 	if o.small {
 		callers = o.Threads
 	}
-	if o.Reserved {
-		o.MemoryLimitBytes = 1 << 50
-	}
 	return []string{
 		"SET autoinstall_known_extensions=false",
 		"SET autoload_known_extensions=false",
@@ -97,7 +86,7 @@ func (o Options) settings() []string {
 		"SET max_temp_directory_size=" + quoteString(spill),
 		fmt.Sprintf("SET memory_limit='%dB'", o.MemoryLimitBytes),
 		fmt.Sprintf("SET threads=%d; SET external_threads=%d", o.Threads, callers),
-		// Files are local. Threads that read ahead would be outside of Threads and Reserved, and read what a LIMIT does not need.
+		// Files are local. Threads that read ahead would be outside of Threads, and read what a LIMIT does not need.
 		// Without such threads no scan may wait for a task: a recursive query would wait for its own thread.
 		"SET async_threads=0",
 		"SET GLOBAL disable_parquet_prefetching=true",

@@ -32,8 +32,6 @@ type File struct {
 	// columns of the file that the relation does not have.
 	Except   *block.Block
 	ExceptBy []value.Column
-	// Inverted keeps only the rows that Deleted or Except name, of which there must be some.
-	Inverted bool
 	// Without, if it is set instead, are predicates of which such rows match one.
 	Without []block.Predicate
 	// skipped are set by Skip.

@@ -138,19 +138,6 @@ func TestMergesFoldAsQueriesDo(t *testing.T) {
 	equal(t, "in two steps", selected(merged(merged(runs[:3]...), runs[3])), want)
 }
 
-func TestReservedEngineRefusesNothing(t *testing.T) {
-	for _, reserved := range []bool{false, true} {
-		d, dir := open(t, func(o *Options) { o.MemoryLimitBytes, o.Threads, o.Reserved = 4<<20, 1, reserved })
-		f := File{Path: filepath.Join(dir, "a")}
-		if _, err := d.writeFile(t.Context(), f.Path, keyed, texts([]int{1}, 5<<20), nil); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := d.mergeFile(t.Context(), filepath.Join(dir, "b"), TableInput{Columns: keyed, Files: []File{f}}, nil); reserved != (err == nil) {
-			t.Errorf("reserved %t: %v", reserved, err)
-		}
-	}
-}
-
 func TestDefaultWithNUL(t *testing.T) {
 	d, dir := open(t)
 	path := filepath.Join(dir, "a")

@@ -76,15 +76,18 @@ func (c *Target) Add(ctx context.Context, rs Rowset, r io.Reader) error {
 	if err := t.Root.CheckSpace(rs.Bytes, c.into.Adopts); err != nil {
 		return err
 	}
+	var data []byte
 	if rec.Kind == rowset.File {
-		c.into.Data[rec.ID], err = t.Store.CopyFile(ctx, rec, r)
+		data, err = t.Store.CopyFile(ctx, rec, r)
 	} else {
-		c.into.Data[rec.ID], err = c.readInline(ctx, rec, r)
+		data, err = c.readInline(ctx, rec, r)
+	}
+	if err == nil {
+		err = c.into.Add(ctx, &tablet.Rowset{Record: *rec}, data)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot clone a rowset of tablet %d: %w", t.TabletID, err)
 	}
-	c.into.Rowsets = append(c.into.Rowsets, &tablet.Rowset{Record: *rec})
 	return nil
 }
 

@@ -11,7 +11,6 @@ import (
 	"iter"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -672,50 +671,6 @@ func TestFilesOfEveryType(t *testing.T) {
 	}
 	p.compact()
 	release(p.compare(p.request()))
-}
-
-// The files that DuckDB wrote for earlier releases are offered as they are.
-func TestFilesOfReleases(t *testing.T) {
-	for _, name := range []string{"0.1.0", "0.2.0"} {
-		r, dir := &plainReader{TB: t}, t.TempDir()
-		r.must(exec.Command("tar", "--no-same-owner", "-xzf", "../../test/e2e/testdata/releases/"+name+"/data.tar.gz", "-C", dir, "data/be/storage").Run())
-		root := filepath.Join(dir, "data/be/storage")
-		var err error
-		r.db, err = duck.Open(duck.Options{Dirs: []string{root}, Threads: 1})
-		r.must(err)
-		r.e, err = storage.Open(t.Context(), storage.Options{Roots: []storage.Root{{Path: root}}, Files: rowfile.Codec{ReadOld: r.readOld}, MinFreeBytes: -1})
-		r.must(err)
-		r.x = export.New(r.e, export.Options{})
-		asIs := 0
-		for _, replica := range r.e.Replicas() {
-			cols, _ := r.e.NewestColumns([]int64{replica.TabletID})
-			if cols == nil {
-				continue
-			}
-			req := plainRequest(replica.PartitionID, replica.TabletID, replica.Through, cols)
-			files := r.compare(req)
-			for _, f := range files {
-				if _, err := os.Stat(filepath.Join(root, "derived", f.Data.Name)); err != nil {
-					asIs++
-				}
-			}
-			release(files)
-			if asIs > 0 && !value.Aggregated(cols) {
-				req.Columns = append(slices.Clone(cols), value.Column{UniqueID: 999, Name: "added", Type: value.Type{Kind: value.Int}, Default: new("7")})
-				release(r.compare(req))
-			}
-		}
-		r.must(errors.Join(r.close(), r.db.Close()))
-		if asIs == 0 {
-			t.Errorf("no file of %s was offered as it is", name)
-		}
-	}
-}
-
-// readOld is a backend's reader of such files, for whole files.
-func (r *plainReader) readOld(ctx context.Context, f rowfile.File, cols []value.Column) rowfile.Blocks {
-	in := duck.TableInput{Name: "t", Columns: cols, Files: []duck.File{{Path: f.Path, Without: f.Without}}}
-	return r.db.Blocks(ctx, &duck.Query{SQL: "FROM t", Tables: []duck.TableInput{in}, Types: value.Types(cols)})
 }
 
 type panickingCodec struct{ rowio.Codec }

@@ -3,7 +3,6 @@ package export
 import (
 	"cmp"
 	"context"
-	"errors"
 	"iter"
 	"slices"
 
@@ -98,9 +97,6 @@ func (j *job) fromFirstFile(ctx context.Context) (*foldedTablet, error) {
 		return nil, nil
 	}
 	l, err := j.layerOf(&piece{sources: rowsets[:1:1], columns: rs.Columns, rowBytes: rs.Bytes})
-	if errors.Is(err, parquet.ErrForeign) {
-		return nil, nil
-	}
 	if err != nil {
 		return nil, err
 	}

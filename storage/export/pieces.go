@@ -2,7 +2,6 @@ package export
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -139,10 +138,10 @@ func (j *job) filePiece(ctx context.Context, rs *tablet.Rowset) (_ *piece, err e
 	defer f.Close()
 	r, err := parquet.Open(f, size, rs.Columns)
 	switch {
-	case errors.Is(err, parquet.ErrForeign), err == nil && r.IsSplit():
-		return j.copyOf(ctx, rs)
 	case err != nil:
 		return nil, err
+	case r.IsSplit():
+		return j.copyOf(ctx, rs)
 	case len(added) == 0:
 		return p, j.summarize(p)
 	}

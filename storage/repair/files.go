@@ -18,10 +18,14 @@ type Inventory struct {
 
 // File is a file that a record names.
 type File struct {
-	Bytes int64
+	Bytes    int64
+	Checksum uint32
 	// Damaged is set if the file is missing or has another length.
 	Damaged *bool
 }
+
+// NextPath is where a new form of a file waits to take its place. It is due once the record has its checksum.
+func NextPath(path string, checksum uint32) string { return fmt.Sprintf("%s.%08x", path, checksum) }
 
 // Check marks the files that are damaged, and moves unknown ones to the trash. It uses up the inventory.
 func (inv Inventory) Check(r *disk.Root) error {
@@ -52,6 +56,12 @@ func (inv Inventory) checkDir(r *disk.Root, dir, why string) error {
 		switch f, isFile := inv.Files[path]; {
 		case isFile:
 			delete(inv.Files, path)
+			if next, due := slices.BinarySearch(names, NextPath(names[i], f.Checksum)); due {
+				if err := fsutil.Rename(r.FS, NextPath(path, f.Checksum), path); err != nil {
+					return err
+				}
+				names = slices.Delete(names, next, next+1)
+			}
 			err = checkLength(r, path, f)
 		case look:
 			err = inv.checkDir(r, path, why+"-"+names[i])

@@ -3,10 +3,8 @@ package replica
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 
-	"dorisgo/block/parquet"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -58,9 +56,6 @@ func (t *Replica) coolFile(ctx context.Context, file []*tablet.Rowset, location 
 		return err
 	}
 	out, sums, err := t.upload(ctx, rs, object)
-	if errors.Is(err, parquet.ErrForeign) { // only DuckDB reads it, which opens no cold file
-		return t.compactRun(ctx, file)
-	}
 	if err != nil {
 		return t.NoteDamage(err)
 	}

@@ -33,8 +33,6 @@ type Codec struct {
 	GroupBytes, SortBytes int
 	// TempDir takes larger sorts. If it is empty, they stay in memory.
 	TempDir string
-	// ReadOld is Read for the files that DuckDB wrote for releases 0.1.0 and 0.2.0. Without it they cannot be read.
-	ReadOld func(ctx context.Context, f File, cols []value.Column) Blocks
 }
 
 // Sized returns a Codec for a process that has so many bytes of memory to write and merge files with.

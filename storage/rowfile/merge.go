@@ -83,19 +83,17 @@ func (m *merger) release(r *parquet.Reader) {
 	delete(m.open, r)
 }
 
-// input opens a file. One from an older release, or in another order than the merge needs, is rewritten first.
+// input opens a file. One in another order than the merge needs is rewritten first.
 func (m *merger) input(ctx context.Context, in Input) (parquet.Input, error) {
 	file, r, err := Open(ctx, in.File)
-	if err != nil && !errors.Is(err, parquet.ErrForeign) {
+	if err != nil {
 		return parquet.Input{}, err
 	}
-	if err == nil {
-		m.open[r] = file
-		if r.SortedBy(m.spec.Columns) || m.regroups() {
-			return parquet.Input{Reader: r, Keep: in.Keep}, nil
-		}
-		m.release(r)
+	m.open[r] = file
+	if r.SortedBy(m.spec.Columns) || m.regroups() {
+		return parquet.Input{Reader: r, Keep: in.Keep}, nil
 	}
+	m.release(r)
 	return m.temporary(func(out io.Writer) (parquet.Info, error) {
 		return m.writeRows(ctx, out, m.spec, Filtered(m.Read(ctx, in.File, in.Columns), in.Keep))
 	})

@@ -12,8 +12,7 @@ import (
 	"dorisgo/value"
 )
 
-// Open returns parquet.ErrForeign for a file of an older release. The caller closes the
-// file unless there is an error.
+// Open reads the footer. The caller closes the file unless there is an error.
 func Open(ctx context.Context, f File) (filesum.File, *parquet.Reader, error) {
 	file, err := filesum.Open(ctx, f.Path, f.Source)
 	if err != nil {
@@ -30,16 +29,13 @@ func Open(ctx context.Context, f File) (filesum.File, *parquet.Reader, error) {
 // it yields only the listed rows, in any order. It leaves out the rows that match File.Without.
 func (c Codec) Read(ctx context.Context, f File, cols []value.Column) Blocks {
 	return func(yield func(*block.Block, error) bool) {
-		err := readOwn(ctx, f, cols, func(b *block.Block) bool { return yield(b, nil) })
-		if errors.Is(err, parquet.ErrForeign) && c.ReadOld != nil {
-			c.ReadOld(ctx, f, cols)(yield)
-		} else if err != nil {
+		if err := readBlocks(ctx, f, cols, func(b *block.Block) bool { return yield(b, nil) }); err != nil {
 			yield(nil, fmt.Errorf("cannot read %s: %w", f.Path, err))
 		}
 	}
 }
 
-func readOwn(ctx context.Context, f File, cols []value.Column, yield func(*block.Block) bool) error {
+func readBlocks(ctx context.Context, f File, cols []value.Column, yield func(*block.Block) bool) error {
 	file, r, err := Open(ctx, f)
 	if err != nil {
 		return err

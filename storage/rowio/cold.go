@@ -22,7 +22,6 @@ const filterShare = 6
 
 // Upload copies a rowset's file to S3, making split documents whole, and writes its stub. out is a copy of the rowset's
 // record with a new id and an Object, and gets the sizes and checksums. Upload reads both objects back, and returns the stub's sums.
-// parquet.ErrForeign says that the file must first be rewritten.
 func (s *Store) Upload(ctx context.Context, rs *tablet.Rowset, out *rowset.Record) (stubSums []byte, err error) {
 	file, reader, err := rowfile.Open(ctx, s.File(rs))
 	if err != nil {

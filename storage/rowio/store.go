@@ -40,6 +40,10 @@ type Codec interface {
 	RefuseLarge() rowfile.Limiter
 }
 
+// Converter rewrites a rowset's file with the same rows if it is in a form that no reader here knows. Before the new file takes
+// the place of the old one, save gets its record and its sums. After an error that precedes save, the old file is as it was.
+type Converter func(ctx context.Context, s *Store, rs *tablet.Rowset, save func(rec *rowset.Record, sums []byte) error) error
+
 // Store is where a tablet's rowsets have their data. Its methods may be called at the same time.
 type Store struct {
 	Root     *disk.Root

@@ -19,9 +19,6 @@ import (
 func (c *Cache) Fetch(ctx context.Context, t *storage.Snapshot, f rowio.Fetch) (done bool, _ error) {
 	s := &source{Rowset: Rowset{t, f.Rowset}, scan: &Scan{Request: Request{Columns: f.Columns}, cache: c}}
 	footer, err := s.footer(ctx)
-	if errors.Is(err, parquet.ErrForeign) {
-		return false, nil
-	}
 	if err == nil {
 		s.layout, err = s.scan.layoutOf(s.Columns, nil)
 	}

@@ -73,7 +73,7 @@ type Scan struct {
 	Request
 	// Units are in the order of tablets, versions and positions. The caller may reorder or drop them.
 	Units []*Unit
-	// Unlisted are the files that only the engine reads: those of releases 0.1.0 and 0.2.0, and those that lack columns with long defaults.
+	// Unlisted are the files that only the engine reads, since they lack columns with long defaults.
 	Unlisted []Rowset
 	// Unfolded are the rowsets of AGGREGATE tablets that may have several rows of a key, in the same order.
 	Unfolded []Rowset
@@ -154,14 +154,6 @@ func (s *Scan) add(ctx context.Context, src *source) error {
 	o, err := src.outline(ctx)
 	if err != nil {
 		return err
-	}
-	if o.foreign {
-		if src.folds {
-			s.Unfolded = append(s.Unfolded, src.Rowset)
-		} else {
-			s.Unlisted = append(s.Unlisted, src.Rowset)
-		}
-		return nil
 	}
 	src.layout, err = s.layoutOf(src.Columns, o.paths)
 	if err != nil {

@@ -2,7 +2,6 @@ package tablescan
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -113,7 +112,6 @@ func (s *source) footer(ctx context.Context) (*parquet.Reader, error) {
 
 // outline is the little that every scan needs of a footer. An inline rowset's is empty.
 type outline struct {
-	foreign bool
 	// ends has the position after each row group.
 	ends  []int64
 	paths []string
@@ -126,9 +124,6 @@ func (s *source) outline(ctx context.Context) (outline, error) {
 	}
 	return cached(s, s.key(outlineKind, 0, 0), func() (outline, int, error) {
 		r, err := s.footer(ctx)
-		if errors.Is(err, parquet.ErrForeign) {
-			return outline{foreign: true}, 0, nil
-		}
 		if err != nil {
 			return outline{}, 0, err
 		}

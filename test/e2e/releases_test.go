@@ -66,6 +66,7 @@ func TestReleasedData(t *testing.T) {
 				p.requireFloor()
 				p.play("ADMIN CONFIRM CLOCK") // an old archive is a long downtime, which pauses retention
 				p.expect(filepath.Join(dir, "answers.txt"))
+				p.requireOwnFiles()
 				if from == "snapshot" && !effort.Below(scansNeed) {
 					p.checkScans()
 				}
@@ -82,6 +83,16 @@ func (p *player) requireFloor() {
 	text := metric(p.t, p.feHTTP, "dorisgo_fe_feature_level")
 	if level, _ := strconv.Atoi(text); level < meta.MinLevel {
 		p.t.Fatalf("the frontend answers at feature level %s", text)
+	}
+}
+
+// requireOwnFiles finds no rowset file that DuckDB wrote.
+func (p *player) requireOwnFiles() {
+	p.t.Helper()
+	for _, path := range parquets(p.t, p.dir) {
+		if strings.Contains(read(p.t, path), "DuckDB version") {
+			p.t.Errorf("%s was not converted", path)
+		}
 	}
 }
 

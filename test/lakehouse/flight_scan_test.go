@@ -237,7 +237,7 @@ func testPlanRefusals(t *testing.T, fe node) {
 	}
 }
 
-// TestScanOfRelease reads the files of 0.2.0, which DuckDB wrote.
+// TestScanOfRelease reads the files of 0.2.0, which the start has converted.
 func TestScanOfRelease(t *testing.T) {
 	c := startRelease(t, "0.2.0")
 	client := dialScans(t, c.leader.Flight, "root")

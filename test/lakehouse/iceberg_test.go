@@ -156,7 +156,7 @@ func testVariantScalars(t *testing.T, c *cluster) {
 	check(t, got.differs(selected(t, c.db, "SELECT k, CAST(v AS JSON) AS v FROM scalars.t")))
 }
 
-// TestIcebergOfReleases reads every table that each release has left, with files that DuckDB wrote.
+// TestIcebergOfReleases reads every table that the first releases have left.
 func TestIcebergOfReleases(t *testing.T) {
 	t.Parallel()
 	for _, release := range []string{"0.1.0", "0.2.0"} {

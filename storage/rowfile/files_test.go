@@ -1,7 +1,6 @@
-package be
+package rowfile_test
 
 import (
-	"bytes"
 	"fmt"
 	"iter"
 	"math/rand/v2"
@@ -14,7 +13,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/blocktest"
-	"dorisgo/query/duck"
+	"dorisgo/block/vector"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/storagetest"
 	"dorisgo/value"
@@ -31,13 +30,8 @@ type testFiles struct {
 func newTestFiles(t *testing.T) *testFiles {
 	t.Helper()
 	dir := t.TempDir()
-	db, err := duck.Open(duck.Options{Dirs: []string{dir}, TempDir: t.TempDir(), MemoryLimitBytes: 64 << 20, Threads: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = db.Close() })
 	codec := rowfile.Sized(64 << 20)
-	codec.FS, codec.ReadOld = vfs.Default, oldFiles{db, db}.read
+	codec.FS = vfs.Default
 	return &testFiles{T: t, codec: codec, dir: dir}
 }
 
@@ -53,17 +47,6 @@ func (t *testFiles) write(spec *rowfile.Spec) rowfile.File {
 
 func (t *testFiles) of(cols []value.Column, b *block.Block) rowfile.File {
 	return t.write(&rowfile.Spec{Columns: cols, SortKey: []int{0}, Blocks: func(yield func(*block.Block, error) bool) { yield(b, nil) }})
-}
-
-// disown makes a file one of another program, which only DuckDB reads.
-func (t *testFiles) disown(f rowfile.File) {
-	data, err := os.ReadFile(f.Path)
-	if err == nil {
-		err = os.WriteFile(f.Path, bytes.Replace(data, []byte("dorisgo version"), []byte("another version"), 1), 0o600)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func (t *testFiles) all(cols []value.Column, blocks iter.Seq2[*block.Block, error]) *block.Block {
@@ -95,9 +78,8 @@ func keyedColumns(key value.Kind) []value.Column {
 	return cols
 }
 
-// TestMergeOfFilesOfEveryOrigin: of this release, of an older one and of an older schema, and more
-// of them than one pass has the memory for.
-func TestMergeOfFilesOfEveryOrigin(t *testing.T) {
+// TestMergeOfManyFiles: some of an older schema, and more of them than one pass has the memory for.
+func TestMergeOfManyFiles(t *testing.T) {
 	const files, rows = 20, 900
 	tf, cols := newTestFiles(t), keyedColumns(value.BigInt)
 	spec := &rowfile.Spec{Columns: cols, SortKey: []int{0}}
@@ -108,9 +90,6 @@ func TestMergeOfFilesOfEveryOrigin(t *testing.T) {
 			f.Keep = func(b *block.Block, _ int) (*block.Block, error) { return b.Project(narrow, cols) }
 		} else {
 			f.File = tf.of(cols, wideRows(cols, rows, i, files))
-		}
-		if i%5 == 1 {
-			tf.disown(f.File)
 		}
 		spec.Inputs = append(spec.Inputs, f)
 	}
@@ -123,16 +102,15 @@ func TestMergeOfFilesOfEveryOrigin(t *testing.T) {
 	}
 }
 
-// TestBothReadersAgree on all rows, on listed ones and on those that a DELETE leaves.
-func TestBothReadersAgree(t *testing.T) {
+// TestReadSomeRows reads all rows, listed ones, and those that a DELETE leaves.
+func TestReadSomeRows(t *testing.T) {
 	tf, r := newTestFiles(t), rand.New(rand.NewPCG(1, 0))
 	stored := slices.Concat(keyedColumns(value.Int), rowfile.AddressColumns)
 	rows := wideRows(stored, 3000, -100, 3)
 	for i := range rows.Rows() {
 		copy(rows.Col(3).Raw(i), rows.Col(0).Raw(i)) // no address twice
 	}
-	ours, theirs := tf.of(stored, rows), tf.of(stored, rows)
-	tf.disown(theirs)
+	file := tf.of(stored, rows)
 	listed := []int32{0, 1 + r.Int32N(900), 2000 + r.Int32N(900), 2999}
 	keys, _ := rows.Gather(listed).Project(stored, stored[:1])
 	addresses, _ := rows.Gather(listed).Project(stored, rowfile.AddressColumns)
@@ -140,36 +118,18 @@ func TestBothReadersAgree(t *testing.T) {
 	cols := append(slices.Clone(stored[:2]), value.Column{UniqueID: 9, Name: "added", Type: stored[0].Type, Default: new("7")})
 	for name, tt := range map[string]struct {
 		rowfile.File
-		rows int
+		rows []int32
 	}{
-		"all":          {rowfile.File{}, 3000},
-		"by positions": {rowfile.File{Keys: keys, Deleted: []uint32{0, uint32(listed[1]), uint32(listed[2]), 2999}}, 4},
-		"by addresses": {rowfile.File{Keys: keys, Dead: addresses}, 4},
-		"not deleted":  {rowfile.File{Without: []block.Predicate{{{Column: stored[0], Op: block.GreaterEqual, Values: bound}}}}, int(listed[2])},
+		"all":          {rowfile.File{}, vector.All(3000)},
+		"by positions": {rowfile.File{Keys: keys, Deleted: []uint32{0, uint32(listed[1]), uint32(listed[2]), 2999}}, listed},
+		"by addresses": {rowfile.File{Keys: keys, Dead: addresses}, listed},
+		"not deleted":  {rowfile.File{Without: []block.Predicate{{{Column: stored[0], Op: block.GreaterEqual, Values: bound}}}}, vector.All(int(listed[2]))},
 	} {
-		read := func(of rowfile.File) *block.Block {
-			tt.Path, tt.Rows, tt.Bytes, tt.Columns = of.Path, of.Rows, of.Bytes, of.Columns
-			b := tf.all(cols, tf.codec.Read(t.Context(), tt.File, cols))
-			return b.Gather(b.SortPermutation([]int{0}))
+		tt.Path, tt.Rows, tt.Bytes, tt.Columns = file.Path, file.Rows, file.Bytes, file.Columns
+		got := tf.all(cols, tf.codec.Read(t.Context(), tt.File, cols))
+		want, _ := rows.Gather(tt.rows).Project(stored, cols)
+		if diff := blocktest.Diff(got.Gather(got.SortPermutation([]int{0})), want); diff != "" {
+			t.Errorf("%s: %s", name, diff)
 		}
-		got := read(ours)
-		if diff := blocktest.Diff(got, read(theirs)); diff != "" || got.Rows() != tt.rows {
-			t.Errorf("%s: %d rows, want %d; %s", name, got.Rows(), tt.rows, diff)
-		}
-	}
-}
-
-// A load that counts as an earlier version must not replace the values of a merged file.
-func TestOldFoldedFilesKeepTheirRanks(t *testing.T) {
-	tf, cols := newTestFiles(t), keyedColumns(value.BigInt)
-	cols[0].Aggregation, cols[1].Aggregation = value.Group, value.ReplaceIfNotNull
-	newer := wideRows(cols, 3, 0, 1)
-	old := tf.write(&rowfile.Spec{Columns: cols, Runs: []rowfile.Run{{Rows: newer, Columns: cols, Rank: 9}}})
-	tf.disown(old)
-	late := wideRows(cols, 3, 0, 1)
-	clear(late.Col(1).Data())
-	runs := []rowfile.Run{{File: old, Columns: cols}, {Rows: late, Columns: cols, Rank: 5}}
-	if diff := blocktest.Diff(tf.all(cols, tf.codec.Fold(t.Context(), runs, cols, rowfile.Limiter{})), newer); diff != "" {
-		t.Error(diff)
 	}
 }
