@@ -384,7 +384,7 @@ sim-years: compiler
 random: export RANDTEST_FOR ?= 15m
 random: build
 	RANDTEST_MARIADB=$${RANDTEST_MARIADB-mariadbd} go test -count 1 -timeout 0 -failfast -v -parallel 2 -run TestRandom ./test/randtest
-	go test -count 1 -timeout 0 -v -run 'TestRandom(Scans|Views|Instants)' ./test/testcluster
+	go test -count 1 -timeout 0 -v -run 'TestRandom(Scans|Views|Instants|Preaggregation)' ./test/testcluster
 	$(E2E_TEST) -count 1 -run TestReleasedData
 
 .PHONY: soak

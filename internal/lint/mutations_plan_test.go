@@ -59,6 +59,7 @@ func init() {
 		{"plan: the engine runs in UTC", "query/duck/options.go", `"SET GLOBAL TimeZone='UTC'",`, ``, "query/duck", "TestMachineZoneIsIgnored"},
 		{"scan: the engine gets no file with dropped units", "storage/tablescan/divide.go", ` || len(units) < u.source.listed`, ``, "storage/tablescan", "TestDivide"},
 		{"scan: unfolded values rule out nothing", "storage/tablescan/stats.go", ` || !c.stored.Key`, ``, "storage/tablescan", "TestOnlyKeysRuleOutUnfoldedRowsets"},
+		{"scan: a sum that may be out of range is folded", "storage/tablescan/scan.go", `folds = !fit`, `folds = !fit && false`, "test/testcluster", "TestRandomPreaggregation"},
 		{"scan: dead rows make no group", "query/exec/shortcut/count.go", `case rows > 0:`, `default:`, "test/testcluster", "TestQueriesStopEarly"},
 		{"scan: the bounds of texts may be cut", "block/parquet/chunk.go", `in.Min.V == in.Max.V`, `true`, "block/parquet", "TestVectors"},
 		{"plan: users take turns", "internal/share/queue.go", `cmp.Compare(o.since, next.since)) < 0`, `cmp.Compare(o.since, next.since)) > 0`, "internal/share", "TestQueue"},

@@ -77,6 +77,9 @@ func (p *Plan) Explain(profiles []*bepb.FragmentProfile) (lines []string) {
 			for _, pattern := range t.Patterns {
 				lines = append(lines, fmt.Sprintf("    needs %s like %q", t.Columns[pattern.Column].Name, pattern.Like))
 			}
+			if t.Unfolded {
+				lines = append(lines, "    preaggregation: on")
+			}
 			if t.Shortcut != nil {
 				lines = append(lines, "    shortcut: "+describeShortcut(t))
 			}

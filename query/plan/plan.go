@@ -195,7 +195,8 @@ func (r *reader) relation(i int, tablets []*tablet, at int64) *bepb.QueryTable {
 	ref := &r.Statement.Tables[i]
 	t := &bepb.QueryTable{Name: ref.Name, TableId: ref.Table.ID, Columns: schema.ToPB(ref.Stored()), Blocks: r.Blocks[i], Words: schema.WordsToPB(ref.Words)}
 	if keys := foldKeys(ref.Table); keys != nil {
-		t.Keys, t.Unfolded = schema.ToPB(keys), ref.Unfolded
+		t.Keys = schema.ToPB(keys)
+		t.Unfolded = ref.Unfolded && (r.level >= checkedSumsLevel || !slices.ContainsFunc(ref.Read(), isSum))
 	}
 	t.Plain, t.Shortcut, t.Patterns = ref.Plain, ref.Shortcut, ref.Patterns
 	t.Prefilter, t.NullTested = ref.Prefilter, ref.NullTested
@@ -221,6 +222,11 @@ func (r *reader) relation(i int, tablets []*tablet, at int64) *bepb.QueryTable {
 	}
 	return t
 }
+
+// checkedSumsLevel is the feature level from which all backends fold a tablet anyway if a sum may be out of range.
+const checkedSumsLevel = 8
+
+func isSum(c value.Column) bool { return c.Aggregation == value.Sum }
 
 // foldKeys are the keys of an AGGREGATE KEY table, which a scan reads whether the statement
 // names them or not. All rows of a key are in one tablet, so each backend folds its own, and

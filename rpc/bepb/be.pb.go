@@ -4973,7 +4973,7 @@ type QueryTable struct {
 	Prefilter *Prefilter `protobuf:"bytes,21,opt,name=prefilter,proto3" json:"prefilter,omitempty"`
 	// The statement only asks whether these columns are NULL, so any value may stand for another.
 	NullTested []int32 `protobuf:"varint,22,rep,packed,name=null_tested,json=nullTested,proto3" json:"null_tested,omitempty"`
-	// unfolded lets the tablets give several rows for a key, since the statement only unites their sets.
+	// unfolded lets the tablets give several rows for a key, since the statement aggregates them as a fold would.
 	Unfolded      bool `protobuf:"varint,23,opt,name=unfolded,proto3" json:"unfolded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -35,7 +35,7 @@ type Request struct {
 	Prefilter *Prefilter
 	// NullTested are columns in which any value may stand for any other, except for NULL.
 	NullTested []int32
-	// SkipFolding reads the rows of an AGGREGATE tablet as they are stored.
+	// SkipFolding reads the rows of an AGGREGATE tablet as they are stored, unless a sum may be out of range.
 	SkipFolding bool
 	// Counters, if it is set, notes what is read.
 	Counters *Counters
@@ -133,7 +133,14 @@ func (s *Scan) compile() {
 // Add lists the units of more tablets.
 func (s *Scan) Add(ctx context.Context, tablets []*storage.Snapshot) error {
 	for _, t := range tablets {
-		folds, sources := t.NeedsFolding() && !s.SkipFolding, make([]source, len(t.Rowsets))
+		folds, sources := t.NeedsFolding(), make([]source, len(t.Rowsets))
+		if folds && s.SkipFolding {
+			fit, err := s.sumsFit(ctx, t)
+			if err != nil {
+				return err
+			}
+			folds = !fit
+		}
 		for i, rs := range t.Rowsets {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)

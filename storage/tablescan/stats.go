@@ -91,14 +91,19 @@ func (c *column) widen(s *vector.Stats) error {
 	if !c.converted() || !s.Bounded {
 		return nil
 	}
-	b := block.New([]value.Type{c.stored.Type})
-	b.Col(0).Allot(2, 0, nil)
-	b.EndRows(2)
-	copy(b.Col(0).Raw(0), s.Min)
-	copy(b.Col(0).Raw(1), s.Max)
-	wide, err := c.convert(b)
+	wide, err := c.convert(boundsOf(c.stored.Type, s))
 	if err == nil {
 		s.Min, s.Max = wide.Raw(0), wide.Raw(1)
 	}
 	return err
+}
+
+// boundsOf has the Min and the Max of a type of fixed width.
+func boundsOf(t value.Type, s *vector.Stats) *block.Block {
+	b := block.New([]value.Type{t})
+	b.Col(0).Allot(2, 0, nil)
+	b.EndRows(2)
+	copy(b.Col(0).Raw(0), s.Min)
+	copy(b.Col(0).Raw(1), s.Max)
+	return b
 }
