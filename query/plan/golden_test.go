@@ -26,6 +26,7 @@ func TestGolden(t *testing.T) {
 	r.create("small", []int{0})
 	r.create("list", []int{0})
 	r.create("everywhere", []int{0, 1}, []int{1, 0})
+	r.createWith("keyed", func(t *meta.Table) { t.Keys = meta.UniqueKeys }, even...)
 	r.createWith("longs", func(t *meta.Table) { t.Columns[0].Type.Kind = value.BigInt }, even...)
 	r.createWith("texts", func(t *meta.Table) { t.Columns[0].Type = value.Type{Kind: value.VarChar, Length: 9} }, even...)
 	r.createWith("docs", func(t *meta.Table) { t.Columns[1].Type = value.Type{Kind: value.Variant} }, even...)

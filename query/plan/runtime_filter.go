@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"dorisgo/block"
@@ -79,10 +80,26 @@ func (r *reader) probeRows(f *logical.RuntimeFilter) (rows float64) {
 	for _, i := range f.Reads {
 		s := r.Statement.Tables[i].Shortcut
 		if stopsEarly := s != nil && len(s.GetSummary().GetKeys()) == 0; f.Direct || !stopsEarly {
-			rows += r.storedRows(i)
+			rows += min(r.storedRows(i), namedKeys(&r.Statement.Tables[i]))
 		}
 	}
 	return rows
+}
+
+// namedKeys is how many keys of a UNIQUE KEY table its domain allows, which the scan looks up. It is infinite unless they are listed.
+func namedKeys(ref *logical.TableRef) float64 {
+	keys := 1.0
+	for _, column := range ref.Table.KeyColumns() {
+		set, listed := ref.Domain.Discrete(column)
+		if !listed {
+			return math.Inf(1)
+		}
+		keys *= float64(len(set.Ranges))
+	}
+	if ref.Table.Keys != meta.UniqueKeys {
+		return math.Inf(1)
+	}
+	return keys
 }
 
 // worthProbing takes a table whose size is not reported yet for one that suits.
