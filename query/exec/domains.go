@@ -61,6 +61,9 @@ const (
 
 // sortWithoutEngine is pickWithoutEngine for the first rows by an integer or a time. Ties keep the order of the scan.
 func sortWithoutEngine(ctx context.Context, q *duck.Query, by *bepb.SortedPicks) (*duck.TableInput, error) {
+	if by.GetKey() < 0 {
+		return limitWithoutEngine(q, by), nil
+	}
 	in := pickWithoutEngine(q, by.GetPicks())
 	if in == nil || in.Feed == nil {
 		return in, nil
@@ -91,6 +94,30 @@ func sortWithoutEngine(ctx context.Context, q *duck.Query, by *bepb.SortedPicks)
 		in.Blocks = []*block.Block{rows.Gather(order)}
 	}
 	return in, nil
+}
+
+// limitWithoutEngine is pickWithoutEngine for a LIMIT without an order, if a shortcut has found all of its rows.
+func limitWithoutEngine(q *duck.Query, by *bepb.SortedPicks) *duck.TableInput {
+	in := q.Tables[0]
+	if in.Feed != nil || len(in.Blocks) != 1 {
+		return nil
+	}
+	found := in.Blocks[0]
+	in.Blocks = nil
+	result := pickWithoutEngine(&duck.Query{Tables: []duck.TableInput{in}, Types: q.Types}, by.Picks)
+	rows := found.SortPermutation(nil)
+	rows = rows[min(by.Offset, int64(len(rows))):]
+	rows = rows[:min(by.Limit, int64(len(rows)))]
+	if result == nil || len(rows) == 0 {
+		return result
+	}
+	picked := block.New(q.Types)
+	for i, pick := range by.Picks {
+		picked.Col(i).Gather(found.Col(int(pick)), rows)
+	}
+	picked.EndRows(len(rows))
+	result.Blocks = []*block.Block{picked}
+	return result
 }
 
 // leaveUnread gives a relation one column of zeros in place of its own. To count rows, the engine would read the first one.

@@ -20,6 +20,9 @@ var Added = Additions{
 	"sequence_count": 8, "digest_state": 8, "digest_union": 8, "digest_merge": 8,
 }
 
+// unsortedPicksLevel is the feature level from which backends take SortedPicks without a key.
+const unsortedPicksLevel = 8
+
 // Check refuses a request with something that a backend of a cluster at this level may not know.
 // It would fail on an unknown function, and pass over an unknown field in silence.
 // calls reports whether the request's statement calls a function.

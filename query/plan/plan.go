@@ -103,7 +103,9 @@ func Make(view func(func(*meta.State)), q *Query) (_ *Plan, err error) {
 	p.Request.Outfile = q.Outfile
 	if root == q.Statement.Whole() {
 		p.Request.PicksWithinDomains = q.Statement.PicksWithinDomain()
-		p.Request.SortedPicks = q.Statement.SortedPicks()
+		if first := q.Statement.SortedPicks(); first.GetKey() >= 0 || r.level >= unsortedPicksLevel {
+			p.Request.SortedPicks = first
+		}
 	}
 	if p.Request.Sql == "" {
 		for _, part := range p.Request.Tables[0].Parts {

@@ -272,16 +272,17 @@ func (tr *Translated) PicksWithinDomain() []int32 {
 }
 
 // SortedPicks is PicksWithinDomain for a statement that gives the first rows by one of the picked columns.
+// For a LIMIT without an order, Key is -1.
 func (tr *Translated) SortedPicks() *bepb.SortedPicks {
 	q := tr.query
 	if len(tr.Tables) != 1 || !tr.whole.DomainDecides || tr.Outfile != nil || q.Limit == nil {
 		return nil
 	}
 	key, picks := q.OnlySortItem(), tr.pickedColumns()
-	if key < 0 || picks == nil {
+	if key < 0 && !q.ReadsRowByRow() || picks == nil {
 		return nil
 	}
-	return &bepb.SortedPicks{Picks: picks, Key: int32(key), Descending: q.Order[0].Desc, Limit: q.Limit.Count, Offset: q.Limit.Offset}
+	return &bepb.SortedPicks{Picks: picks, Key: int32(key), Descending: key >= 0 && q.Order[0].Desc, Limit: q.Limit.Count, Offset: q.Limit.Offset}
 }
 
 func (tr *Translated) pickedColumns() (picks []int32) {
