@@ -28,7 +28,7 @@ var (
 	flightCalls    = MetricList.Counter("dorisgo_fe_flight_calls_total", "calls", "Calls of Arrow Flight SQL, by their gRPC status code.", "code")
 	flightBytes    = MetricList.Counter("dorisgo_fe_flight_sent_bytes_total", "bytes", "Bytes of record batches that the frontend has sent to clients of Arrow Flight SQL.")
 	again          = MetricList.Counter("dorisgo_fe_queries_planned_again_total", "queries", "Times that a query was started again with other replicas, because a backend failed.")
-	byKey          = MetricList.Counter("dorisgo_fe_short_circuit_queries_total", "queries", "SELECTs that were answered by a key lookup, without the planner and DuckDB.")
+	byKey          = MetricList.Counter("dorisgo_fe_short_circuit_queries_total", "queries", "SELECTs that were answered by a key lookup, without the planner.")
 	badRows        = MetricList.Counter("dorisgo_fe_insert_bad_rows_total", "rows", "Rows that INSERTs filtered out of tables with `bad_rows_table`, by outcome: kept, or omitted because of a limit.", "outcome")
 	unconverted    = MetricList.Counter("dorisgo_fe_insert_unconverted_values_total", "values", "Values that INSERTs without `enable_insert_strict` stored as NULL or truncated, because their columns could not hold them.")
 	alive          = MetricList.Gauge("doris_fe_backend_alive", "0 or 1", "1 for each backend that answers, 0 for each that is missing.", "backend_id", "host")

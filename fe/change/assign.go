@@ -10,6 +10,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/query/duck"
+	"dorisgo/query/program"
 	"dorisgo/sql/insert"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/translate"
@@ -19,7 +20,9 @@ import (
 type Env struct {
 	// SQL is the session's; it is used only while steps are made.
 	SQL *translate.Env
-	// Engine is called, by any goroutine, for expressions that need it.
+	// Programs computes the expressions that need an engine; it may be nil.
+	Programs *program.Cache
+	// Engine is called, by any goroutine, for those that Programs declines.
 	Engine func() (*duck.DB, error)
 	// User is in whose name the statement takes the engine's slots.
 	User string

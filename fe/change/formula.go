@@ -20,11 +20,13 @@ import (
 type formula struct {
 	*target
 	set []assignment
-	// The engine runs query if that is set. Else cond, nil for all rows, and quick do the same.
-	query *translate.Translated
-	cond  *point.Condition
-	quick []quick
-	size  int
+	// cond is what package point understands of the condition; nil for all rows.
+	cond *point.Condition
+	// The engine runs query for the rows that pass cond, by way of a cached program if there is one. Without a query, quick does the same.
+	query   *translate.Translated
+	program *translate.Formula
+	quick   []quick
+	size    int
 }
 
 // TranslationFactor is about how much more memory a translated query takes than its text.
@@ -53,6 +55,9 @@ func (g *target) newFormula(input *meta.Table, set []assignment, where syntax.Ex
 	if g.tooLong {
 		return nil, syntax.ErrTooLong
 	}
+	if cond != nil && cond.Exact {
+		where = nil // its keys would give each statement another shape
+	}
 	q := &syntax.Select{Items: g.selectList(g.keyCols, set), From: []syntax.Table{&syntax.TableName{DB: g.db, Name: g.Name, Alias: g.alias}}, Where: where}
 	env := *g.SQL
 	env.Catalog, env.Changed, env.AnyGrouped = translate.Tables{g.Name: input}, nil, false
@@ -63,6 +68,7 @@ func (g *target) newFormula(input *meta.Table, set []assignment, where syntax.Ex
 	for _, w := range f.query.Warnings {
 		g.warn(w)
 	}
+	f.program = f.query.Formula(false)
 	f.size = TranslationFactor * (text + len(q.Items)*itemText)
 	return f, nil
 }
@@ -74,7 +80,7 @@ func (f *formula) apply(ctx context.Context, rows []row) (next []row, err error)
 	}
 	next, dst := make([]row, len(rows)), block.New(f.types)
 	for i, r := range rows {
-		if !r.exists() || f.cond != nil && !f.cond.Matches(r.b, nil, r.i) {
+		if !f.mayMatch(r) {
 			continue
 		}
 		if next[i], err = f.appendInPlace(dst, r, func(n int) (cell, error) { return f.quick[n].eval(r) }); err != nil {
@@ -82,6 +88,10 @@ func (f *formula) apply(ctx context.Context, rows []row) (next []row, err error)
 		}
 	}
 	return next, nil
+}
+
+func (f *formula) mayMatch(r row) bool {
+	return r.exists() && (f.cond == nil || f.cond.Matches(r.b, nil, r.i))
 }
 
 // appendInPlace is appendAssigned for a row that must keep its key.
@@ -96,12 +106,12 @@ func (f *formula) appendInPlace(dst *block.Block, old row, value func(int) (cell
 // ask is apply by the engine.
 func (f *formula) ask(ctx context.Context, rows []row) ([]row, error) {
 	next := make([]row, len(rows))
-	if !slices.ContainsFunc(rows, row.exists) {
+	if !slices.ContainsFunc(rows, f.mayMatch) {
 		return next, nil
 	}
 	input, places := block.New(f.query.Tables[0].Table.Types()), map[string]int{}
 	for i, r := range rows {
-		if r.exists() {
+		if f.mayMatch(r) {
 			places[f.keyOf(r.appendTo(input))] = i
 		}
 	}
@@ -124,19 +134,24 @@ func (f *formula) ask(ctx context.Context, rows []row) ([]row, error) {
 }
 
 func (f *formula) evaluate(ctx context.Context, input *block.Block) (*block.Block, error) {
-	engine, err := f.Engine()
+	ref := &f.query.Tables[0]
+	input, err := input.Project(ref.Table.Stored(), ref.Stored())
 	if err != nil {
 		return nil, err
 	}
-	ref := &f.query.Tables[0]
-	if input, err = input.Project(ref.Table.Stored(), ref.Stored()); err != nil {
+	ctx = share.WithUser(ctx, f.User)
+	if result := f.Programs.Run(ctx, f.program, input); result != nil {
+		return result, nil
+	}
+	engine, err := f.Engine()
+	if err != nil {
 		return nil, err
 	}
 	q := &duck.Query{SQL: f.query.SQL, Tables: []duck.TableInput{{Name: ref.Name, Columns: ref.Stored(), Blocks: []*block.Block{input}}}}
 	for _, c := range f.query.Columns {
 		q.Types = append(q.Types, c.Type)
 	}
-	rows, err := engine.Query(share.WithUser(ctx, f.User), q)
+	rows, err := engine.Query(ctx, q)
 	if err != nil {
 		return nil, err
 	}

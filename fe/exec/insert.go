@@ -25,7 +25,7 @@ type inserter struct {
 	txns       *transactions
 	steps      stepRunner
 	// compute evaluates the expressions of VALUES.
-	compute func(context.Context, []insert.Deferred, time.Time) ([]*block.Column, rowSource, error)
+	compute func(context.Context, []insert.Deferred, time.Time) ([]insert.Computed, rowSource, error)
 	// addr is the client's address, which is stored with bad rows.
 	addr net.Addr
 

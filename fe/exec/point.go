@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"dorisgo/block"
+	"dorisgo/fe/change"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/result"
 	"dorisgo/meta"
@@ -54,6 +55,8 @@ type pointReader struct {
 type pointPlan struct {
 	*point.Plan
 	columns []result.Column
+	// list is set if Plan.List is.
+	list *selectList
 	// current is the catalog index at which the table was last found unchanged, allowed the one at which user could read it.
 	current, allowed uint64
 	user             string
@@ -87,17 +90,25 @@ func (pr *pointReader) shortCircuit(ctx context.Context, sql []byte, w *output) 
 			return 0, nil, err != nil, err
 		}
 	}
-	rows, err = pr.sendPoints(q, w)
-	return rows, nil, true, err
+	rows, done, err = pr.sendPoints(ctx, q, w)
+	return rows, nil, done, err
 }
 
-// sendPoints answers a query whose rows were read.
-func (pr *pointReader) sendPoints(q pointQuery, w *output) (rows int64, err error) {
+// sendPoints answers a query whose rows were read. If done is false, its expressions need the general path.
+func (pr *pointReader) sendPoints(ctx context.Context, q pointQuery, w *output) (rows int64, done bool, err error) {
 	defer pr.trim()
-	q.Spare, pr.answered = &pr.result, q.plan
-	found := q.Result()
+	q.Spare = &pr.result
+	columns, found := q.plan.columns, q.Result()
+	if q.plan.list != nil {
+		columns, found = pr.computeList(ctx, q, found)
+	}
+	if found == nil {
+		pr.ahead = nil // the general path sees a later moment, so they must too
+		return 0, false, nil
+	}
+	pr.answered = q.plan
 	pr.srv.shortCircuits.Add(1)
-	return int64(found.Rows()), w.sendBlock(q.plan.columns, found)
+	return int64(found.Rows()), true, w.sendBlock(columns, found)
 }
 
 // trim frees the memory of a large answer.
@@ -265,7 +276,7 @@ func (pr *pointReader) planPoint(ctx context.Context, sql []byte, st *point.Stat
 	tree := point.Parse(string(sql), pr.vars.NoBackslashEscapes())
 	declined := pointQuery{tree: tree}
 	plan := point.Compile(tree, st, pr.vars.DB, pr.srv.Catalog)
-	if plan == nil {
+	if plan == nil || plan.List != nil && len(st.Shape) > maxListShape {
 		return declined, false
 	}
 	q.Query = plan.Bind(st, pr.vars.Location(), pr.vars.Int("sql_select_limit"))
@@ -279,13 +290,21 @@ func (pr *pointReader) planPoint(ctx context.Context, sql []byte, st *point.Stat
 	if err != nil || !q.plan.Agrees(tr) {
 		return declined, false
 	}
+	size := len(sql)
+	if plan.List != nil {
+		q.plan.list = pr.translateList(ctx, plan)
+		if q.plan.list == nil {
+			return declined, false
+		}
+		size += change.TranslationFactor * len(st.Shape)
+	}
 	q.plan.columns = plannedColumns(tr, nil)
-	pr.keep(string(st.Shape), len(sql), q.plan)
+	pr.keep(string(st.Shape), size, q.plan)
 	return q, true
 }
 
 // keep stores a plan. It first forgets the other plans if there is no room, or if they are for another database.
-// textBytes is the size of the statement, which the names in the plan keep in memory.
+// textBytes is the size of the statement, which the names in the plan keep in memory, and of the translation of its list.
 func (pr *pointReader) keep(shape string, textBytes int, plan *pointPlan) {
 	size := len(shape) + textBytes + columnBytes*(len(plan.columns)+len(plan.Table.KeyColumns()))
 	pr.bytes += size

@@ -245,9 +245,10 @@ func (p *preparedText) read(ctx context.Context, q pointQuery, args *mysql.Execu
 	s, start, id, sql := p.session, time.Now(), p.session.newID(), p.sql
 	limit, _ := s.vars.SelectTimeout()
 	points, rows := s.selects.points, int64(0)
-	found, err := points.readPoints(points.deadline.of(ctx, limit, start), q, nil)
+	bounded := points.deadline.of(ctx, limit, start)
+	found, err := points.readPoints(bounded, q, nil)
 	if found {
-		rows, err = points.sendPoints(q, w)
+		rows, found, err = points.sendPoints(bounded, q, w)
 	}
 	again := !found && (err == nil || doriserr.Is(err, doriserr.SchemaChanged))
 	if again || s.srv.Audit != nil {

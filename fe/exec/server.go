@@ -22,6 +22,7 @@ import (
 	slots "dorisgo/internal/share"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
+	"dorisgo/query/program"
 	"dorisgo/rpc/fepb"
 	"dorisgo/sql/badrows"
 	"dorisgo/sql/ddl"
@@ -68,11 +69,13 @@ type Server struct {
 	formulas localEngine
 	// constants folds the constants of queries, which must neither delay changes nor queue behind information_schema.
 	constants folder
+	// programs computes VALUES and the select lists of reads by key. assignments is apart from it for the reason that formulas is.
+	programs, assignments *program.Cache
 }
 
 // New returns a Server.
 func New(cfg Config) *Server {
-	s := &Server{Config: cfg, long: slots.NewQueue(maxLongQueries)}
+	s := &Server{Config: cfg, long: slots.NewQueue(maxLongQueries), programs: program.NewCache(cfg.Logger), assignments: program.NewCache(cfg.Logger)}
 	s.changes = change.NewBatcher(changeStore{s})
 	return s
 }
@@ -81,7 +84,7 @@ func New(cfg Config) *Server {
 func (s *Server) Close() error {
 	s.changes.Close()
 	s.Dispatch.Close()
-	return errors.Join(s.schema.close(), s.formulas.close(), s.constants.close())
+	return errors.Join(s.schema.close(), s.formulas.close(), s.constants.close(), s.programs.Close(), s.assignments.Close())
 }
 
 var errNotProved = errors.New("the client has not proved its password")

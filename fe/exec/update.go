@@ -155,7 +155,7 @@ func (up *updater) changeEnv() change.Env {
 	env.AnyGrouped, env.Changes = false, true
 	env.Strict = up.vars.InsertStrict()
 	return change.Env{
-		SQL: env, User: up.vars.User, FoundRows: up.countsMatched,
+		SQL: env, User: up.vars.User, FoundRows: up.countsMatched, Programs: up.srv.assignments,
 		Engine: func() (*duck.DB, error) { return up.srv.formulas.open(up.srv) },
 		Warn:   up.user.WarnOnce, AwaitIDs: up.srv.IDs.Await,
 	}

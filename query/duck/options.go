@@ -24,6 +24,8 @@ type Options struct {
 	Threads int
 	// MaxConcurrent is how many queries may be open; later ones wait. 0 means 8.
 	MaxConcurrent int
+	// Unoptimized turns the optimizer off. A plan then holds no values that were computed from its constants.
+	Unoptimized bool
 	// Writes returns a count that grows with each write of rows on the node. Long queries and background
 	// scans make way for those writes. It may be nil.
 	Writes func() int64
@@ -98,6 +100,7 @@ func (o Options) settings() []string {
 		// No result may depend on the time zone of the machine.
 		"SET GLOBAL TimeZone='UTC'",
 		"SET disabled_optimizers=" + quoteString(o.disabledOptimizers()),
+		fmt.Sprintf("SET enable_optimizer=%t", !o.Unoptimized),
 		"SET preserve_insertion_order=true",
 		// Files are immutable and the page cache has them already.
 		"SET enable_external_file_cache=false",

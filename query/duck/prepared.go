@@ -3,73 +3,79 @@ package duck
 import (
 	"context"
 	"fmt"
+	"math"
 	"strings"
 	"sync"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
 	"dorisgo/block"
+	"dorisgo/doriserr"
 	"dorisgo/value"
 )
 
-// Prepared computes expressions over rows, again and again: a SELECT over one
-// private relation on a connection of its own, which holds one of the DB's
-// slots only while Run is called. Its methods may be called concurrently; runs
-// come one after the other.
+// Prepared is a SELECT over one relation that is planned once and runs again and again. It has a
+// connection of its own, and holds one of the DB's slots only while it runs. Its methods may be called
+// concurrently; runs come one after the other.
 type Prepared struct {
-	db    *DB
-	cols  []value.Column
-	exprs string
-	types []value.Type
+	db       *DB
+	sql      string
+	relation string
+	cols     []value.Column
+	types    []value.Type
 
-	mu     sync.Mutex
-	conn   *conn
-	stmt   mapping.PreparedStatement
+	mu   sync.Mutex
+	conn *conn
+	stmt mapping.PreparedStatement
+	// input is the relation that the plan scans.
+	input  *fedRelation
 	closed bool
 }
-
-// smallRun is up to how many values come as parameters of the prepared
-// statement. More of them go through a TEMP table, which costs more at the
-// start and less for each value.
-const smallRun = 512
 
 // Prepare makes a Prepared of expressions, in DuckDB's dialect, over columns
 // that they call by their names; types are the wanted types of the results (as
 // Query.Types). Nothing is checked before the first Run. The caller closes it
 // before the DB.
 func (d *DB) Prepare(cols []value.Column, exprs []string, types []value.Type) *Prepared {
-	var sb strings.Builder
-	for i, e := range exprs {
-		if i > 0 {
-			sb.WriteString(", ")
-		}
-		fmt.Fprintf(&sb, "%s AS r%d", e, i)
-	}
-	return &Prepared{db: d, cols: cols, exprs: sb.String(), types: types}
+	return d.PrepareSelect("SELECT "+strings.Join(exprs, ", ")+` FROM "rows"`, "rows", cols, types)
 }
 
-// selectFrom is the statement over a relation with the columns.
-func (p *Prepared) selectFrom(relation string) string {
-	return "SELECT " + p.exprs + " FROM " + relation
+// PrepareSelect is Prepare for a whole statement, which calls its relation by a name.
+func (d *DB) PrepareSelect(sql, relation string, cols []value.Column, types []value.Type) *Prepared {
+	return &Prepared{db: d, sql: sql, relation: relation, cols: cols, types: types}
 }
 
-// Run computes the expressions for the rows of in, at least one, which has the
-// columns: one row of results for each, in order. Errors are as those of
-// DB.Query.
+// Run computes the expressions of Prepare for the rows of in, which has the columns: one row of
+// results for each, in order. Errors are as those of DB.Query.
 func (p *Prepared) Run(ctx context.Context, in *block.Block) (*block.Block, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if in.NumCols() != len(p.cols) {
-		return nil, errColumns("rows", in.NumCols(), len(p.cols))
-	}
-	out, err := p.run(ctx, in)
+	out, err := p.run(ctx, in, math.MaxInt)
 	if wasInvalid(err) {
-		out, err = p.run(ctx, in)
+		out, err = p.run(ctx, in, math.MaxInt)
 	}
 	if err == nil && out.Rows() != in.Rows() {
 		err = fmt.Errorf("BUG: %d results for %d rows", out.Rows(), in.Rows())
 	}
 	return out, clientError(err)
+}
+
+// Try returns the rows that DB.Query would give for the relation in, if they have at most so many bytes.
+// It returns nil wherever that query would have more to tell: an error, or a ShortYear.
+func (p *Prepared) Try(ctx context.Context, in *block.Block, mostBytes int) *block.Block {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if countsRows(p.sql) {
+		return nil
+	}
+	out, err := p.run(ctx, in, mostBytes)
+	if err != nil {
+		return nil
+	}
+	if _, doubted := shortYears.LoadAndDelete(p.conn.key()); doubted || overflows(out) {
+		return nil
+	}
+	return out
 }
 
 // Check prepares the statement: what is wrong with the expressions is told here.
@@ -90,7 +96,10 @@ func (p *Prepared) Check(ctx context.Context) error {
 	return clientError(err)
 }
 
-func (p *Prepared) run(ctx context.Context, in *block.Block) (out *block.Block, err error) {
+func (p *Prepared) run(ctx context.Context, in *block.Block, mostBytes int) (out *block.Block, err error) {
+	if err := checkBlock(p.relation, in, p.cols); err != nil {
+		return nil, err
+	}
 	ctx, cancel := p.db.bound(ctx)
 	defer cancel()
 	leave, err := p.db.slots.Enter(ctx)
@@ -107,10 +116,20 @@ func (p *Prepared) run(ctx context.Context, in *block.Block) (out *block.Block, 
 			p.drop()
 		}
 	}()
-	if in.Rows()*len(p.cols) <= smallRun {
-		return p.withParameters(ctx, in)
+	p.input.Blocks, p.input.ctx = []*block.Block{in}, ctx
+	defer func() { p.input.Blocks, p.input.ctx = nil, nil }()
+	r := &Rows{conn: p.conn, ctx: ctx}
+	err = p.conn.call(ctx, func() error {
+		if mapping.ExecutePrepared(p.stmt, &r.res) == mapping.StateError {
+			return &engineError{mapping.ResultError(&r.res)}
+		}
+		return nil
+	})
+	defer destroy(&r.res)
+	if err != nil {
+		return nil, err
 	}
-	return p.withTable(ctx, in)
+	return p.collect(ctx, r, mostBytes)
 }
 
 // open connects and prepares, unless that was done.
@@ -126,8 +145,10 @@ func (p *Prepared) open(ctx context.Context) error {
 		return err
 	}
 	p.conn = c
+	p.input = &fedRelation{TableInput: TableInput{Name: p.relation, Columns: p.cols, Feed: &Feed{}}, conn: c, chunkBytes: resultBytes}
+	c.offer(p.relation, p.input)
 	err = c.call(ctx, func() error {
-		if mapping.Prepare(c.raw, p.parameterSQL(), &p.stmt) == mapping.StateError {
+		if mapping.Prepare(c.raw, p.sql, &p.stmt) == mapping.StateError {
 			return &engineError{mapping.PrepareError(p.stmt)}
 		}
 		return nil
@@ -139,113 +160,31 @@ func (p *Prepared) open(ctx context.Context) error {
 	return err
 }
 
-// parameterSQL takes each column as a list of texts.
-func (p *Prepared) parameterSQL() string {
-	var typed, lists strings.Builder
-	for i, c := range p.cols {
-		if i > 0 {
-			typed.WriteString(", ")
-			lists.WriteString(", ")
-		}
-		name := quoteIdent(c.Name)
-		fmt.Fprintf(&typed, "CAST(%s AS %s) AS %s", name, c.Type.EngineName(), name)
-		fmt.Fprintf(&lists, "unnest(CAST($%d AS VARCHAR[])) AS %s", i+1, name)
-	}
-	return p.selectFrom(fmt.Sprintf("(SELECT %s FROM (SELECT %s))", &typed, &lists))
-}
-
-func (p *Prepared) withParameters(ctx context.Context, in *block.Block) (out *block.Block, err error) {
-	text := mapping.CreateLogicalType(mapping.TypeVarchar)
-	defer mapping.DestroyLogicalType(&text)
-	for i := range p.cols {
-		list := listOf(text, in.Col(i))
-		state := mapping.BindValue(p.stmt, mapping.IdxT(i+1), list)
-		mapping.DestroyValue(&list)
-		if state == mapping.StateError {
-			return nil, &engineError{mapping.PrepareError(p.stmt)}
-		}
-	}
-	r := &Rows{conn: p.conn, ctx: ctx}
-	err = p.conn.call(ctx, func() error {
-		if mapping.ExecutePrepared(p.stmt, &r.res) == mapping.StateError {
-			return &engineError{mapping.ResultError(&r.res)}
-		}
-		return nil
-	})
-	defer destroy(&r.res)
-	if err != nil {
-		return nil, err
-	}
-	return p.collect(ctx, r, in.Rows())
-}
-
-// listOf is a column as a list of texts.
-func listOf(text mapping.LogicalType, c *block.Column) mapping.Value {
-	vals := make([]mapping.Value, c.Len())
-	var buf []byte
-	for i := range vals {
-		if c.IsNull(i) {
-			vals[i] = mapping.CreateNullValue()
-			continue
-		}
-		buf = value.AppendText(buf[:0], c.Type(), c.Raw(i))
-		vals[i] = mapping.CreateVarcharLength(string(buf), mapping.IdxT(len(buf)))
-	}
-	list := mapping.CreateListValue(text, vals)
-	for i := range vals {
-		mapping.DestroyValue(&vals[i])
-	}
-	return list
-}
-
-func (p *Prepared) withTable(ctx context.Context, in *block.Block) (out *block.Block, err error) {
-	const table = "rows"
-	if err := p.conn.createTable(ctx, table, p.cols); err != nil {
-		return nil, err
-	}
-	if _, err = p.conn.fillTable(ctx, table, p.cols, sequence([]*block.Block{in})); err != nil {
-		return nil, err
-	}
-	r := &Rows{conn: p.conn, ctx: ctx}
-	if r.res, err = p.conn.query(ctx, p.selectFrom(quoteIdent(table))); err != nil {
-		return nil, err
-	}
-	out, err = p.collect(ctx, r, in.Rows())
-	destroy(&r.res)
-	if err != nil {
-		return nil, err
-	}
-	return out, p.conn.exec(ctx, "DROP TABLE "+quoteIdent(table))
-}
-
 // collect reads a result to its end.
-func (p *Prepared) collect(ctx context.Context, r *Rows, rows int) (*block.Block, error) {
+func (p *Prepared) collect(ctx context.Context, r *Rows, mostBytes int) (out *block.Block, err error) {
 	if err := r.describe(p.types); err != nil {
 		return nil, err
 	}
-	var out *block.Block
-	for {
-		chunk, err := r.fetch(ctx)
-		if err != nil {
+	defer r.dropChunk()
+	for out == nil || out.Bytes() <= mostBytes {
+		if r.chunk.Ptr == nil {
+			r.at = 0
+			r.chunk, err = r.fetch(ctx)
+		}
+		switch {
+		case err != nil:
 			return nil, err
+		case r.chunk.Ptr == nil && out == nil:
+			return block.New(r.types), nil
+		case r.chunk.Ptr == nil:
+			return out, nil
+		case out == nil:
+			out = r.piece()
+		default:
+			out.AppendBlock(r.piece())
 		}
-		if chunk.Ptr == nil {
-			break
-		}
-		b := r.read(chunk, 0, int(mapping.DataChunkGetSize(chunk)))
-		destroyChunk(&chunk)
-		if out == nil && b.Rows() == rows {
-			return b, nil
-		}
-		if out == nil {
-			out = block.New(r.types)
-		}
-		out.AppendBlock(b)
 	}
-	if out == nil {
-		out = block.New(r.types)
-	}
-	return out, nil
+	return nil, doriserr.New(doriserr.ExceededLimit, "the result has more than %d bytes", mostBytes)
 }
 
 // drop ends the connection; the next run opens another.

@@ -49,8 +49,7 @@ func strs(c *block.Column) string {
 	return strings.Join(out, ",")
 }
 
-// TestPreparedRows: parameters and a table give the same results, in order, and
-// a run leaves nothing behind for the next.
+// TestPreparedRows: results come in order, and a run leaves nothing behind for the next.
 func TestPreparedRows(t *testing.T) {
 	d, _ := open(t)
 	p := prepared(t, d, "s || '!'", "k + 1")
@@ -71,6 +70,20 @@ func TestPreparedRows(t *testing.T) {
 				t.Fatalf("%d rows: number of row %d", n, i)
 			}
 		}
+	}
+}
+
+// TestPreparedPlansOnce: a second plan would not find the relation.
+func TestPreparedPlansOnce(t *testing.T) {
+	d, _ := open(t)
+	p := prepared(t, d, "k + 1")
+	if err := p.Check(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	offers.Delete(offerKey{p.conn.key(), p.relation})
+	out, err := p.Run(t.Context(), pairs(2, func(i int) (string, int64, bool) { return "", int64(i), false }))
+	if err != nil || strs(out.Col(0)) != "1,2" {
+		t.Errorf("a run after Check: %v", err)
 	}
 }
 
@@ -96,8 +109,7 @@ func TestPreparedTry(t *testing.T) {
 	}
 }
 
-// TestPreparedTypes: every type at its limits comes through parameters and
-// tables bit for bit.
+// TestPreparedTypes: every type at its limits comes through bit for bit.
 func TestPreparedTypes(t *testing.T) {
 	d, _ := open(t)
 	for _, tt := range []struct {

@@ -11,6 +11,7 @@ void *dorisgo_random_start(void *);
 import "C"
 
 import (
+	"strings"
 	"sync/atomic"
 	"unsafe"
 
@@ -26,6 +27,9 @@ func randomFunction() function {
 	f.options = append(f.options, mapping.ScalarFunctionSetVolatile)
 	return f
 }
+
+// countsRows reports whether SQL may call a drawFunction, whose plan keeps its count from one run to the next.
+func countsRows(sql string) bool { return strings.Contains(sql, "_random(") }
 
 func drawFunction(name string) function {
 	return function{

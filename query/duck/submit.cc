@@ -1,8 +1,8 @@
 #include <memory>
 #include <string>
 
-// DuckDB's first C interface streams only prepared statements, and a statement that reads a table function
-// is then bound twice. Its handles point to these classes. The link fails if the parameters of Submit change.
+// DuckDB's first C interface streams only prepared statements, which take longer to start.
+// Its handles point to these classes. The link fails if the parameters of Submit change.
 namespace duckdb {
 struct ClientContext;
 struct ResultFormat;
@@ -31,6 +31,13 @@ struct PendingStatementWrapper {
 	QueryResult *statement;
 	bool allow_streaming;
 };
+
+// The library's own definition is weak, and has each run of a prepared statement plan it again if it reads a table function of
+// the C interface. The only such function is feed, whose plan stays valid. TestPreparedPlansOnce fails if this loses its effect.
+struct CTableBindData {
+	bool SupportStatementCache() const;
+};
+bool CTableBindData::SupportStatementCache() const { return true; }
 }
 
 // failOnCancel makes the executor record an error when its query is interrupted or closed early. DuckDB then discards

@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
+	"dorisgo/sql/aggregate"
 	"dorisgo/sql/function"
 	"dorisgo/sql/syntax"
 	"dorisgo/sql/token"
@@ -20,6 +21,9 @@ type Plan struct {
 	From
 	// Lock is FOR UPDATE or its like.
 	Lock bool
+	// List is set if the select list has expressions. It is the statement without its other clauses, which the
+	// caller computes for the rows of Query.Result. Those then have the columns of Read.
+	List *syntax.Select
 
 	// where are the parts of WHERE, without operands: those are the literals of each statement.
 	where []comparison
@@ -94,7 +98,7 @@ func Compile(q syntax.Query, st *Statement, db string, catalog translate.Catalog
 	}
 	p := &Plan{From: from, Lock: sel.Lock, cols: from.Table.KeyColumns(), distinct: sel.Distinct}
 	p.keys = len(p.cols)
-	if !p.selectList(sel.Items) || !p.orderBy(sel.OrderBy) || !p.whereAndLimit(sel, st) {
+	if plain := p.selectList(sel.Items); !plain && !p.computedList(sel) || !p.orderBy(sel.OrderBy) || !p.whereAndLimit(sel, st) {
 		return nil
 	}
 	all := from.Table.Stored()
@@ -105,6 +109,12 @@ func Compile(q syntax.Query, st *Statement, db string, catalog translate.Catalog
 		p.stored = append(p.stored, all[col])
 	}
 	p.wire, p.storedTypes = schema.ToPB(p.stored), value.Types(p.stored)
+	if p.List != nil {
+		p.items, p.types = make([]item, len(p.cols)), p.storedTypes
+		for i := range p.items {
+			p.items[i].col = i
+		}
+	}
 	return p
 }
 
@@ -153,8 +163,11 @@ func (p *Plan) whereAndLimit(sel *syntax.Select, st *Statement) bool {
 
 // Agrees reports whether the general path understands the select list in the same way.
 func (p *Plan) Agrees(tr *translate.Translated) bool {
-	if len(tr.Tables) != 1 || tr.Tables[0].Table != p.Table || len(tr.Columns) != len(p.items) {
+	if len(tr.Tables) != 1 || tr.Tables[0].Table != p.Table {
 		return false
+	}
+	if p.List != nil || len(tr.Columns) != len(p.items) {
+		return p.List != nil
 	}
 	for i, it := range p.items {
 		if c := &tr.Columns[i]; c.Type != p.types[i] || it.fn == itself && it.col >= 0 && c.OrgName != p.stored[it.col].Name {
@@ -197,6 +210,32 @@ func (p *Plan) selectList(items []*syntax.Item) bool {
 		p.types = append(p.types, typ)
 	}
 	return !p.distinct || !p.aggregate
+}
+
+// computedList makes the select list the plan's List, and reads all columns that it may name. Its items serve only for ORDER BY.
+func (p *Plan) computedList(sel *syntax.Select) bool {
+	p.items, p.aggregate = nil, false
+	for _, it := range sel.Items {
+		switch it.Expr.(type) {
+		case *syntax.Star, *syntax.Column:
+			if !p.item(it) {
+				return false
+			}
+		default:
+			p.items = append(p.items, item{name: cmp.Or(it.Alias, it.Text), col: -1})
+		}
+	}
+	p.List = &syntax.Select{Items: sel.Items, From: sel.From, NoCache: sel.NoCache}
+	for i, c := range p.Table.Columns {
+		// In the name of a field of a STRUCT, the column comes earlier.
+		if syntax.Contains(p.List, func(n *syntax.Column) bool {
+			return strings.EqualFold(c.Name, n.Name) || strings.EqualFold(c.Name, n.Table) || strings.EqualFold(c.Name, n.DB)
+		}) {
+			p.read(i)
+		}
+	}
+	overRows := func(c *syntax.Call) bool { return c.Over != nil || aggregate.Is(c.Name) }
+	return !sel.Distinct && !syntax.Contains(p.List, overRows) && !syntax.Contains[*syntax.Subquery](p.List, nil)
 }
 
 func (p *Plan) item(written *syntax.Item) bool {

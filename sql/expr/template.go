@@ -137,6 +137,22 @@ func Raw(word string) *Node { return (&Node{Kind: Word, Name: word}).derive() }
 // Quote is a string with any content.
 func Quote(s string) *Node { return (&Node{Kind: Text, Name: s}).derive() }
 
+// Bindable is the Ref of SQL that spells a value. The same SQL with a cast of Text to Type in that place
+// computes the same, so the engine need not plan it again for another value.
+type Bindable struct {
+	Type value.Type
+	Text string
+}
+
+// Spelling marks a node that has just been made as a Bindable, and returns it.
+func (n *Node) Spelling(typ value.Type, text string) *Node {
+	n.Ref = &Bindable{typ, text}
+	return n
+}
+
+// Datum is Quote for a string that is data, and no format, pattern or name that the engine must know when it plans.
+func Datum(s string) *Node { return Quote(s).Spelling(value.Type{Kind: value.String}, s) }
+
 // Ident is the name of a table or a column.
 func Ident(name string) *Node { return (&Node{Kind: Identifier, Name: name}).derive() }
 

@@ -36,7 +36,7 @@ func negated(x Value) Value {
 	}
 	switch {
 	case x.Class() == FloatClass && !x.Overlong():
-		return Value{Node: expr.SQL("CAST($1 AS DOUBLE)", expr.Quote(digits)), Type: doubleType, Literal: &expr.Literal{Text: digits}}
+		return Value{Node: expr.SQL("CAST($1 AS DOUBLE)", expr.Datum(digits)), Type: doubleType, Literal: &expr.Literal{Text: digits}}
 	case strings.Contains(digits, "."):
 		return decimalLiteral(digits)
 	}

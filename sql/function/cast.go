@@ -105,7 +105,7 @@ func AsJSON(x Value) Value {
 		if !value.ValidJSON([]byte(x.Literal.Text)) {
 			return NullOf(jsonType)
 		}
-		sql = expr.Quote(string(value.AppendCompactJSON(nil, []byte(x.Literal.Text))))
+		sql = expr.Datum(string(value.AppendCompactJSON(nil, []byte(x.Literal.Text))))
 	default:
 		sql = expr.SQL("json_compact($1)", sql)
 	}
@@ -155,7 +155,7 @@ func fromText(x Value, typ value.Type) Value {
 		if err != nil {
 			return NullOf(typ)
 		}
-		return Typed(typ, "CAST($1 AS $2)", expr.Quote(string(token)), typ)
+		return Typed(typ, "CAST($1 AS $2)", expr.Datum(string(token)), typ)
 	}
 	if x.IsVariant() {
 		return fromVariant(x, typ)

@@ -252,7 +252,7 @@ func numberKey(x Value) Value {
 	s := AsText(x)
 	switch {
 	case x.Literal != nil:
-		s = expr.Quote(x.Literal.Text)
+		s = expr.Datum(x.Literal.Text)
 	case x.Type.IsJSON():
 		s = expr.SQL("CASE $1 WHEN 'true' THEN '1' WHEN 'false' THEN '0' ELSE $2 END", x.Node, Unquoted(x).Node)
 	}

@@ -71,7 +71,7 @@ func dateText(x Value) string {
 func dateDigits(x Value) Value {
 	if x.Literal != nil {
 		digits := dateText(x)
-		return Value{Node: expr.Quote(digits), Type: StringType, Literal: &expr.Literal{Text: digits, String: true}}
+		return Value{Node: expr.Datum(digits), Type: StringType, Literal: &expr.Literal{Text: digits, String: true}}
 	}
 	digits := AsText(x)
 	if x.Class() != IntegerClass {

@@ -196,7 +196,7 @@ func (t *Translator) currentTime(name string, scale int) (Value, error) {
 	switch name {
 	case "curtime", "current_time", "utc_time":
 		s := now.Format(layout)
-		return Value{Node: expr.Quote(s), Type: StringType, Literal: &expr.Literal{Text: s, String: true, Clock: true}}, nil
+		return Value{Node: expr.Datum(s), Type: StringType, Literal: &expr.Literal{Text: s, String: true, Clock: true}}, nil
 	}
 	s := now.Format("2006-01-02 " + layout)
 	l := &expr.Literal{Text: s}

@@ -28,7 +28,7 @@ func (t *Translator) Literal(l *syntax.Literal) (Value, error) {
 	case syntax.Decimal:
 		return decimalLiteral(l.Value), nil
 	case syntax.Float:
-		return Value{Node: expr.SQL("CAST($1 AS DOUBLE)", l.Value), Type: doubleType, Literal: &expr.Literal{Text: l.Value}}, nil
+		return Value{Node: expr.SQL("CAST($1 AS DOUBLE)", l.Value).Spelling(doubleType, l.Value), Type: doubleType, Literal: &expr.Literal{Text: l.Value}}, nil
 	case syntax.Hex:
 		digits := l.Value
 		if len(digits)%2 == 1 {
@@ -70,25 +70,28 @@ func StringLiteral(s string) (Value, error) {
 	if !utf8.ValidString(s) {
 		return Value{}, doriserr.New(doriserr.Analysis, "a string literal is not valid UTF-8")
 	}
-	return Value{Node: expr.Quote(s), Type: StringType, Literal: &expr.Literal{Text: s, String: true}}, nil
+	return Value{Node: expr.Datum(s), Type: StringType, Literal: &expr.Literal{Text: s, String: true}}, nil
 }
 
 func integerLiteral(digits string) Value {
 	e := Value{Node: expr.Raw(digits), Literal: &expr.Literal{Text: digits}}
 	switch n, err := strconv.ParseInt(digits, 10, 64); {
+	case n == math.MinInt32: // DuckDB takes it for a BIGINT, so no INT can stand for it
+		e.Type, e.Node = IntType, expr.SQL("($1)", digits)
+		return e
 	case err == nil && int64(int32(n)) == n:
 		e.Type = IntType
 	case err == nil:
 		e.Type = BigType
 		if n == math.MinInt64 {
 			// DuckDB reads the digits before the sign, as a HUGEINT.
-			e.Node = expr.SQL("CAST($1 AS BIGINT)", expr.Quote(digits))
+			e.Node = expr.SQL("CAST($1 AS BIGINT)", expr.Datum(digits))
 			return e
 		}
 	default:
 		if _, err := value.ParseInt128([]byte(digits)); err == nil {
 			e.Type = largeType
-			e.Node = expr.SQL("CAST($1 AS HUGEINT)", expr.Quote(digits))
+			e.Node = expr.SQL("CAST($1 AS HUGEINT)", expr.Datum(digits))
 			break
 		}
 		return decimalLiteral(digits)
@@ -96,6 +99,7 @@ func integerLiteral(digits string) Value {
 	if digits[0] == '-' {
 		e.Node = expr.SQL("($1)", digits)
 	}
+	e.Node.Spelling(e.Type, digits)
 	return e
 }
 
@@ -104,14 +108,14 @@ func decimalLiteral(s string) Value {
 	whole = strings.TrimLeft(whole, "0")
 	if p := len(whole) + len(frac); p <= value.MaxDecimalPrecision {
 		typ := DecimalType(max(p, 1, len(frac)), len(frac))
-		return Value{Node: expr.SQL("CAST($1 AS $2)", expr.Quote(s), typ), Type: typ, Literal: &expr.Literal{Text: s}}
+		return Value{Node: expr.SQL("CAST($1 AS $2)", expr.Datum(s), typ), Type: typ, Literal: &expr.Literal{Text: s}}
 	}
-	return Value{Node: expr.SQL("CAST($1 AS DOUBLE)", expr.Quote(s)), Type: doubleType, Literal: &expr.Literal{Text: s}}
+	return Value{Node: expr.SQL("CAST($1 AS DOUBLE)", expr.Datum(s)), Type: doubleType, Literal: &expr.Literal{Text: s}}
 }
 
 func doubleLiteral(f float64) Value {
 	s := strconv.FormatFloat(f, 'g', -1, 64)
-	return Value{Node: expr.SQL("CAST($1 AS DOUBLE)", expr.Quote(s)), Type: doubleType, Literal: &expr.Literal{Text: s}}
+	return Value{Node: expr.SQL("CAST($1 AS DOUBLE)", expr.Datum(s)), Type: doubleType, Literal: &expr.Literal{Text: s}}
 }
 
 // parseDateLiteral reads the text of a date or datetime: a Date if it has no time.
@@ -186,7 +190,7 @@ func truth(b bool) Value {
 
 // dateConstant is a DATE or a DATETIME of its text in ISO form.
 func dateConstant(typ value.Type, text string) Value {
-	return Value{Node: constantNode(typ, &expr.Literal{Text: text}, expr.SQL("$1 $2", typ, expr.Quote(text))), Type: typ}
+	return Value{Node: constantNode(typ, &expr.Literal{Text: text}, expr.SQL("$1 $2", typ, expr.Quote(text)).Spelling(typ, text)), Type: typ}
 }
 
 // ConstantCount reports whether e is a literal integer of at least least.

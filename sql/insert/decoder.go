@@ -23,8 +23,8 @@ type Decoder struct {
 	// package eval can. Without it they end in an ExpressionError.
 	Expressions bool
 	// Compute, if it is set, gets all other expressions of a statement, with their
-	// parameters written in, and returns a column of one value for each.
-	Compute func(exprs []Deferred, now time.Time) ([]*block.Column, error)
+	// parameters written in, and returns their values.
+	Compute func(exprs []Deferred, now time.Time) ([]Computed, error)
 	// MaxBytes bounds the memory of one statement's rows, which defaults make
 	// many times larger than its text; 0 is 1 GiB.
 	MaxBytes int
@@ -53,9 +53,9 @@ type Decoder struct {
 	// rowUnconverted counts towards Result.Unconverted unless the row being read is filtered.
 	rowUnconverted int
 	scratch        []byte
-	// deferred are the expressions for Compute, computed their values that are yet to be used.
-	deferred []Deferred
-	computed []*block.Column
+	// deferred are the expressions for Compute. pending are those whose values are yet to be used, and computed those values.
+	deferred, pending []Deferred
+	computed          []Computed
 	// parsed has the last expression of each column.
 	parsed map[int]parsed
 	// cells has the parameters of the batch being read.
@@ -125,11 +125,13 @@ func (d *Decoder) run(sql []byte, pos int, p *Params, t *Target, b *block.Block)
 	if err == nil && d.deferred != nil {
 		b.Truncate(base)
 		if d.computed, err = d.Compute(d.deferred, t.now); err == nil {
+			d.pending = d.deferred
 			d.deferred = nil
 			err = d.rows(pos, b)
 		}
 	}
 	d.src, d.params, d.target, d.deferred, d.computed, d.parsed = nil, nil, nil, nil, nil, nil
+	d.pending = nil
 	if err != nil {
 		b.Truncate(base)
 		if errors.Is(err, block.ErrFull) {

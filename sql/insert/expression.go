@@ -31,6 +31,9 @@ func (d *Decoder) evaluate(c *block.Column) error {
 		return &ExpressionError{Pos: d.pos, Row: d.row}
 	}
 	start := d.place()
+	if len(d.pending) > 0 && d.pending[0].start == start.pos {
+		return d.takeComputed(c)
+	}
 	e, err := d.parse()
 	if err != nil {
 		return err
@@ -122,6 +125,15 @@ type Deferred struct {
 	SQL             []byte
 	Target          value.Kind
 	Instant, Strict bool
+
+	start int
+	end   place
+}
+
+// Computed is the value of a Deferred: a row of a column.
+type Computed struct {
+	Column *block.Column
+	Row    int
 }
 
 // maxDeferred bounds the work that one statement gives to Compute.
@@ -136,16 +148,21 @@ func (d *Decoder) delegate(c *block.Column, start place) error {
 		return err
 	case d.Compute == nil:
 		return doriserr.New(doriserr.Unsupported, "%s is not supported in VALUES", token.Shown(token.WithoutKeys(expr)))
-	case len(d.computed) > 0:
-		src := d.computed[0]
-		d.computed = d.computed[1:]
-		return d.convert(c, src, 0)
 	case len(d.deferred) == maxDeferred:
 		return doriserr.New(doriserr.ExceededLimit, "VALUES has more than %d expressions: split the statement", maxDeferred)
 	}
-	d.deferred = append(d.deferred, Deferred{expr, c.Kind(), c.Type().IsInstant(), d.target.strict})
+	d.deferred = append(d.deferred, Deferred{expr, c.Kind(), c.Type().IsInstant(), d.target.strict, start.pos, d.place()})
 	c.AppendNull()
 	return nil
+}
+
+// takeComputed passes the next pending expression without reading it again, and appends its value.
+func (d *Decoder) takeComputed(c *block.Column) error {
+	v := d.computed[0]
+	d.back(d.pending[0].end)
+	d.pending = d.pending[1:]
+	d.computed = d.computed[1:]
+	return d.convert(c, v.Column, v.Row)
 }
 
 // spelled is the expression that was read from start on, with its parameters written in. It passes all of them.

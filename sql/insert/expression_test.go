@@ -96,7 +96,7 @@ func TestExpressionErrors(t *testing.T) {
 }
 
 func TestDeferredExpressionsAreBounded(t *testing.T) {
-	d := Decoder{Expressions: true, Compute: func([]Deferred, time.Time) ([]*block.Column, error) {
+	d := Decoder{Expressions: true, Compute: func([]Deferred, time.Time) ([]Computed, error) {
 		return nil, errors.New("computed")
 	}}
 	b, _, err := load(t, &d, wide, []string{"i"}, strings.Repeat("(1<2),", maxDeferred)+"(@x)")

@@ -31,6 +31,8 @@ type Printer struct {
 	Folded map[expr.ID]*expr.Node
 	// Mark, if it is set, learns where each accumulator with a Ref was written.
 	Mark func(ref any, pos, end int)
+	// Bind, if it is set, returns the SQL that stands for a value, or "" to have it spelled.
+	Bind func(*expr.Bindable) string
 
 	out    strings.Builder
 	effort int
@@ -61,6 +63,12 @@ func (p *Printer) Check() error {
 func (p *Printer) write(n *expr.Node, depth int) {
 	if n == nil || p.out.Len() > p.Limit {
 		return
+	}
+	if b, ok := n.Ref.(*expr.Bindable); ok && p.Bind != nil {
+		if sql := p.Bind(b); sql != "" {
+			p.out.WriteString(sql)
+			return
+		}
 	}
 	switch n.Kind {
 	case expr.Word:

@@ -43,6 +43,8 @@ type binder struct {
 	unchecked map[expr.ID]*expr.Node
 	// attempted is assigned for the nodes whose NULL is replaced by a fallback.
 	attempted map[syntax.Expr]string
+	// readsSession says that a variable or a function of the session was read.
+	readsSession bool
 	// inCondition says that the value of the current subquery is not stored.
 	inCondition bool
 	quotients

@@ -34,6 +34,8 @@ func (b *binder) call(e *syntax.Call, sc *scope) function.Value {
 		panic(unsupported("%s", nodeName(e)))
 	case function.Is(e.Name, function.NamesKeys):
 		translate = b.groupingArgs
+	case function.Is(e.Name, function.OfSession):
+		b.readsSession = true
 	}
 	e = callee(e)
 	args := translate(e.Args, sc)

@@ -239,6 +239,7 @@ func (b *binder) condition(e syntax.Expr, sc *scope) *expr.Node {
 }
 
 func (b *binder) variable(v *syntax.Variable) function.Value {
+	b.readsSession = true
 	switch {
 	case v.User && b.env.UserVariable == nil:
 		return function.Null
@@ -280,6 +281,7 @@ func (b *binder) strictCasts() bool {
 	if b.env.Variable == nil {
 		return false
 	}
+	b.readsSession = true
 	on, _ := b.env.Variable("enable_strict_cast", false) // an Env that lacks it has it off
 	return on == int64(1)
 }

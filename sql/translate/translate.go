@@ -121,6 +121,8 @@ type Translated struct {
 	Warnings []string
 	// Hidden says that views read tables which the user may not. QuotesHidden is that of logical.Tree.
 	Hidden, QuotesHidden bool
+	// Lasting says that the expressions depend on neither the time nor the session, except for its time zone.
+	Lasting bool
 
 	tree  *logical.Tree
 	query *logical.Query
@@ -177,9 +179,36 @@ func Select(sql string, env *Env) (*Translated, error) {
 
 // Query is Select for a tree, which it does not change.
 func Query(stmt syntax.Query, env *Env) (*Translated, error) {
+	out, findConstant, err := bindStatement(stmt, env)
+	if err != nil {
+		return nil, err
+	}
+	out.whole, err = out.tree.Analyze(out.query)
+	if err != nil {
+		return nil, err
+	}
+	for _, ref := range out.tree.Tables {
+		out.Tables = append(out.Tables, *ref)
+	}
+	out.SQL, out.QuotesHidden = out.whole.SQL, out.tree.QuotesHidden
+	findConstant()
+	return out, nil
+}
+
+// Unplanned is Query for a statement without tables. Its result has no SQL, and serves for Constant and ItemFormulas.
+func Unplanned(stmt syntax.Query, env *Env) (*Translated, error) {
+	out, findConstant, err := bindStatement(stmt, env)
+	if err == nil {
+		findConstant()
+	}
+	return out, err
+}
+
+// bindStatement resolves the names and applies the rules. findConstant sets Constant. It comes last, since it may add to the tree.
+func bindStatement(stmt syntax.Query, env *Env) (_ *Translated, findConstant func(), _ error) {
 	tail := stmt.Common()
 	if err := env.checkTail(tail); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if tail.Outfile != nil {
 		env = new(*env)
@@ -202,11 +231,11 @@ func Query(stmt syntax.Query, env *Env) (*Translated, error) {
 		q, err = attempt(bind)
 	}
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	env.Client.limit(q)
 	if err := env.Locks.check(stmt, q); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	nameAsWritten(q, stmt)
 	out := &Translated{Columns: make([]Column, len(q.Items)), NoTable: len(b.tree.Tables) == 0, Locks: tail.Lock, Outfile: tail.Outfile, tree: b.tree, query: q}
@@ -215,19 +244,13 @@ func Query(stmt syntax.Query, env *Env) (*Translated, error) {
 		out.Columns[i] = Column{Name: it.Name, Type: typ, DB: it.DB, Table: it.Table, OrgName: it.OrgName, Computed: !it.Declared && it.Literal == nil}
 		out.Columns[i].Stored, out.Columns[i].MadeInstant = storedOf(it.From, q), madeInstants[i]
 	}
-	out.whole, err = b.tree.Analyze(q)
-	if err != nil {
-		return nil, err
-	}
-	for _, ref := range b.tree.Tables {
-		out.Tables = append(out.Tables, *ref)
-	}
-	out.SQL, out.Sleep, out.Warnings = out.whole.SQL, b.rules.Sleep, b.rules.Warnings
-	out.Hidden, out.QuotesHidden = b.views.hidden > 0, b.tree.QuotesHidden
-	if out.NoTable && !rounds {
-		b.constant(stmt, out)
-	}
-	return out, nil
+	out.Sleep, out.Warnings, out.Hidden = b.rules.Sleep, b.rules.Warnings, b.views.hidden > 0
+	out.Lasting = !b.rules.Timed && !b.readsSession
+	return out, func() {
+		if out.NoTable && !rounds {
+			b.constant(stmt, out)
+		}
+	}, nil
 }
 
 // checkTail refuses the clauses that only a statement of its own may have.

@@ -137,7 +137,7 @@ func (m *pointMaker) query(table string) string {
 	case 1:
 		list, order = "DISTINCT "+m.join(2, ", ", m.anyName), " ORDER BY 2"+way+", 1"
 	default:
-		list = m.pick("*|u.*|1 AS one|i AS s|x `X y`") + ", " + m.anyName(0)
+		list = m.pick("*|u.*|1 AS one|i AS s|x `X y`|upper(s) AS s|ifnull(o, 2), m * 2|ts + INTERVAL i % 9 DAY, u.*|unix_timestamp(ts) `i`|b + 1|@@sql_select_limit") + ", " + m.anyName(0)
 		order = " ORDER BY " + m.pick("|||s, |2 DESC, ") + m.join(m.keys, ", ", func(i int) string {
 			return "u." + m.cols[i].name + m.pick(way+"|"+way+"| DESC")
 		})
@@ -178,6 +178,7 @@ func TestShortCircuitAgrees(t *testing.T) {
 				m.args = []any{}
 			}
 			both("SET sql_select_limit = " + m.pick("DEFAULT|DEFAULT|2"))
+			both("SET time_zone = " + m.pick("'+02:00'|'+02:00'|'Europe/Berlin'"))
 			query := m.query(table)
 			want := general.answer(query, m.args...)
 			for _, plan := range []string{"new", "kept"} {
