@@ -9,11 +9,13 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/query/point"
+	"dorisgo/query/program"
 	"dorisgo/sql/syntax"
+	"dorisgo/value"
 )
 
-// Update is an UPDATE or a DELETE of a UNIQUE KEY table. It runs in one of three ways:
-// ByKey; Query, whose result goes to Found; or Bulk.
+// Update is an UPDATE or a DELETE of a UNIQUE KEY table. It runs in one of four ways:
+// ByKey; Range, whose rows go to InRange; Query, whose result goes to Found; or Bulk.
 type Update struct {
 	*target
 	stmt *syntax.Change
@@ -71,6 +73,40 @@ func (u *Update) ByKey() *Step {
 		return nil
 	}
 	return u.step(u.newKeys().addAll(u.formula.cond.Keys))
+}
+
+// Range returns the read of a short range of keys that has all rows which the statement can match, or nil.
+// InRange takes its rows.
+func (u *Update) Range() *point.Read {
+	f, columns := u.formula, u.Stored()
+	if f == nil || f.cond == nil || f.cond.Keys != nil || !f.cond.Bounded() || slices.ContainsFunc(columns, func(c value.Column) bool { return !c.Key && !c.RowStore }) {
+		return nil
+	}
+	return &point.Read{Table: u.Table, Columns: columns, Selection: f.cond.Selection, Most: program.MaxRows, MostBytes: rangeBytes}
+}
+
+// rangeBytes bounds the rows of Range.
+const rangeBytes = 2 << 20
+
+// InRange is Found for the rows of Range. After an error the statement can still run by Query.
+func (u *Update) InRange(ctx context.Context, rows *block.Block) (*Step, error) {
+	saw := make([]row, rows.Rows())
+	for i := range saw {
+		saw[i] = row{rows, i}
+	}
+	next, err := u.formula.apply(ctx, saw)
+	if err != nil {
+		return nil, err
+	}
+	keys := u.newKeys()
+	for i, r := range next {
+		if r.exists() {
+			saw[keys.add(saw[i], u.keyCols)] = saw[i]
+		}
+	}
+	s := u.step(keys)
+	s.first = u.newOutcome(saw[:len(keys.ids)])
+	return s, u.finish(s.first, slices.DeleteFunc(next, func(r row) bool { return !r.exists() }), u.stmt.Delete)
 }
 
 func (u *Update) step(keys *keySet) *Step {

@@ -252,17 +252,36 @@ func (up *updater) withLease(ctx context.Context, u *boundUpdate, tr *translate.
 }
 
 // findRows runs tr, the translation of u.Query, and returns the change of the rows that it finds.
-func (up *updater) findRows(ctx context.Context, id [16]byte, u *boundUpdate, tr *translate.Translated, out *rowBuffer, from change.Reader) (*change.Step, error) {
+func (up *updater) findRows(ctx context.Context, id [16]byte, u *boundUpdate, tr *translate.Translated, out *rowBuffer, from change.Reader) (_ *change.Step, err error) {
 	out.share = share{budget: out.budget} // a lease may run its work again
 	defer out.release()
-	if err := up.reader.read(ctx, id, tr, out.sink()); err != nil {
-		return nil, err
+	step := up.findInRange(ctx, u)
+	if step == nil {
+		err = up.reader.read(ctx, id, tr, out.sink())
 	}
-	step, err := u.Found(ctx, out.rows, from)
+	if step == nil && err == nil {
+		step, err = u.Found(ctx, out.rows, from)
+	}
 	if err == nil {
 		up.warnShortYear(step.Converted().ShortYear)
 	}
 	return step, err
+}
+
+// findInRange is findRows without a query, for a short range of keys. It returns nil if the query must run, which also words all errors.
+func (up *updater) findInRange(ctx context.Context, u *boundUpdate) *change.Step {
+	read := u.Range()
+	if read == nil || up.txns.hasWritten(u.table) {
+		return nil
+	}
+	if err := up.srv.Dispatch.Lookup(ctx, nil, read); err != nil || read.TooLarge {
+		return nil
+	}
+	step, err := u.InRange(ctx, read.Rows)
+	if err != nil {
+		return nil
+	}
+	return step
 }
 
 // updateInBulk has a backend write every row that matches, and so counts all of them as changed.
