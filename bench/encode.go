@@ -1,7 +1,9 @@
 package bench
 
 import (
+	"bytes"
 	"encoding/binary"
+	"slices"
 	"strconv"
 
 	"dorisgo/value"
@@ -18,6 +20,12 @@ const (
 	JSON     Format = "json"
 )
 
+// withCall is Text with a call of a function in each row.
+const withCall Format = "text with a function"
+
+// isText reports whether rows are written into the statement.
+func (f Format) isText() bool { return f == Text || f == withCall }
+
 // These are for peers.
 const (
 	// postgresValues are binary, for PostgreSQL's Bind and COPY.
@@ -30,6 +38,8 @@ func (f Format) append(b []byte, t *Table, r Row) []byte {
 	switch f {
 	case Text:
 		return appendLiterals(b, t, r)
+	case withCall:
+		return appendCall(b, t, r)
 	case Prepared:
 		return appendParams(b, t, r)
 	case postgresValues:
@@ -46,6 +56,14 @@ func (f Format) append(b []byte, t *Table, r Row) []byte {
 	default:
 		return appendJSON(b, t, r)
 	}
+}
+
+// appendCall is appendLiterals with the row's last string in a call of upper.
+func appendCall(b []byte, t *Table, r Row) []byte {
+	b = appendLiterals(b, t, r)
+	end := bytes.LastIndexByte(b, '\'')
+	start := bytes.LastIndexByte(b[:end], '\'')
+	return slices.Insert(slices.Insert(b, end+1, ')'), start, []byte("upper(")...)
 }
 
 // appendCSV appends a row as a line with commas. The generators make no text

@@ -70,6 +70,9 @@ func TestEncodings(t *testing.T) {
 		t.Errorf("%s", got)
 	}
 	row := Row{{num: 258}, {text: []byte("ab")}, {num: 1}}
+	if got, want := string(appendCall([]byte("('x'),"), Tables[0], row)), "('x'),(258,upper('ab'),1)"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
 	if got := appendParams(nil, Tables[0], row); !slices.Equal(got, []byte("\x02\x01\x00\x00\x02ab\x01\x00\x00\x00")) {
 		t.Errorf("%q", got)
 	}

@@ -46,6 +46,8 @@ func Headlines() []Headline {
 	rowStore.RowStore, partial.Partial = true, true
 	watched := insert(Tables[1], 1, 1)
 	watched.Interval, watched.Reader = AutoInterval, true
+	calls := visible(Off, 100, 32)
+	calls.Format = withCall
 	return []Headline{
 		{"insert-1", "INSERT, 1 row", inserts, insert(Tables[1], 1, 32)},
 		{"insert-100", "INSERT, 100 rows", inserts, insert(Tables[1], 100, 32)},
@@ -69,6 +71,7 @@ func Headlines() []Headline {
 		{"row-store-100", "INSERT into a UNIQUE table with a row store, 100 rows", upserts, rowStore},
 		{"partial-100", "partial update, 100 rows", upserts, partial},
 		{"insert-1-read", "INSERT, 1 row, beside 10 reads a second that miss no write", readBeside, watched},
+		{"function-100", "INSERT with a function in each row, 100 rows", inserts, calls},
 	}
 }
 

@@ -73,7 +73,7 @@ func (w *writer) connect(ctx context.Context, s *session, l *loop, n int) error 
 			}
 		}
 		head, tail := w.insert(s)
-		if w.format == Text {
+		if w.format.isText() {
 			return w.script(func(buf []byte, rows int) []byte {
 				b := query(buf, "")
 				if w.tokens {
@@ -179,7 +179,7 @@ func (w *writer) appendRows(b []byte, n int) []byte {
 		b = slices.Grow(b, size+size/4)
 	}
 	for range n - 1 {
-		if w.format == Text {
+		if w.format.isText() {
 			b = append(b, ',')
 		}
 		b = w.source.appendRow(b, w.format)

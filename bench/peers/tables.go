@@ -42,6 +42,9 @@ var tables = []table{
 		{headline: "tables-300", title: "300 tables, median ms", without: []*server{async}, wait: true},
 		{headline: "read", title: "reads by key, reads/s", without: []*server{sync, clusterSync}},
 	}},
+	{"functions", "rows/s", []*server{off, mariaDB, mySQL}, []column{
+		{headline: "function-100", title: "100 rows that each call a function, 32 connections"},
+	}},
 	{"loads", "rows/s", []*server{async, sync, questDBSync, questDBPlain, victoriaLogs, floor}, []column{
 		{headline: "load-1", title: "1 row", without: []*server{sync, questDBSync, questDBPlain}},
 		{headline: "load-10kb", title: "10 kB", without: []*server{sync, questDBSync, questDBPlain}},
