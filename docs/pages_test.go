@@ -151,9 +151,9 @@ var (
 	// unlisted matches the routes that only dorisgo's own commands and redirects lead to, and those that always refuse.
 	unlisted = regexp.MustCompile(`/(_load_label|_loaded_chunks|_stream_load_forward|orphans.*|dorisgo/|show_proc|_load)$`)
 	// forConnectors matches the routes that Doris' connectors and tools call. The page only names them.
-	forConnectors = regexp.MustCompile(`/(_query_plan|bootstrap|\{table\}/_stream_load_2pc)$|/(internal|enable_light_schema_change|rest)/`)
+	forConnectors = regexp.MustCompile(`/(_query_plan|bootstrap|_count|backends|check_decommission|\{table\}/_stream_load_2pc)$|/(internal|enable_light_schema_change|rest)/`)
 	// withoutExample matches the routes whose example only repeats their description or a guide.
-	withoutExample = regexp.MustCompile(`/(_stream_load_2pc|_count|health|backends|get_wal_size|check_decommission|(_set|show|update)_config)$`)
+	withoutExample = regexp.MustCompile(`/(_stream_load_2pc|health|get_wal_size|(_set|show|update)_config)$`)
 )
 
 // showsExample reports whether a reader needs the route's example. The guide to Stream Load has
