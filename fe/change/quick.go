@@ -52,6 +52,9 @@ func needsEngine(c *meta.Column) bool {
 }
 
 func (q *quick) eval(r row) (cell, error) {
+	if at, isColumn := q.columns[q.expr]; isColumn { // as most assignments of an upsert are
+		return cell{r.b.Col(at), r.i}, nil
+	}
 	env := eval.Env{Mode: eval.Assignment, Into: q.into.Kind, Now: q.now, Resolve: func(e syntax.Expr) (eval.Value, bool) {
 		return eval.Cell(r.b.Col(q.columns[e]), r.i), true
 	}}

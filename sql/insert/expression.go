@@ -140,7 +140,7 @@ type Computed struct {
 const maxDeferred = 100_000
 
 // delegate leaves the expression that was read from start on to Compute. The first pass over
-// the rows notes it, the second one has its value.
+// the rows notes it, and the second one calls takeComputed.
 func (d *Decoder) delegate(c *block.Column, start place) error {
 	expr, err := d.spelled(start)
 	switch {
@@ -148,6 +148,8 @@ func (d *Decoder) delegate(c *block.Column, start place) error {
 		return err
 	case d.Compute == nil:
 		return doriserr.New(doriserr.Unsupported, "%s is not supported in VALUES", token.Shown(token.WithoutKeys(expr)))
+	case d.pending != nil:
+		return errors.New("BUG: an expression of VALUES was not computed")
 	case len(d.deferred) == maxDeferred:
 		return doriserr.New(doriserr.ExceededLimit, "VALUES has more than %d expressions: split the statement", maxDeferred)
 	}

@@ -90,6 +90,14 @@ func TestSmallStatementsAgree(t *testing.T) {
 	}
 }
 
+func TestParametersInFunctions(t *testing.T) {
+	t.Parallel()
+	s := connect(t, start(t, 1, 1), 0)
+	created(s, "d", "k INT NOT NULL, a VARCHAR(9), b VARCHAR(9), PRIMARY KEY (k)", "")
+	s.exec("INSERT INTO t VALUES (?, upper(?), ?), (?, ?, ?), (abs(?), upper(?), repeat(?, ?))", 1, "a", "b", 2, "c", "d", -3, "e'", "f", 2)
+	s.want("SELECT * FROM t ORDER BY k", "1,A,b", "2,c,d", "3,E',ff")
+}
+
 // TestKeptListFollowsSession reads by key with expressions, while all that they depend on changes.
 func TestKeptListFollowsSession(t *testing.T) {
 	t.Parallel()
