@@ -116,8 +116,10 @@ func (u *upsertTablet) check() int64 {
 	u.must(err)
 	defer s.Close()
 	in := duck.TableInput{Name: "t", Columns: upsertColumns}
-	for _, f := range s.Files() {
-		in.Files = append(in.Files, duck.File{Path: f.Path, Rows: f.Rows, Deleted: f.Deleted, Except: f.Dead, ExceptBy: rowfile.AddressColumns})
+	for _, rs := range s.Rowsets {
+		dead, err := s.DeadPositions(u.Context(), rs)
+		u.must(err)
+		in.Files = append(in.Files, duck.File{Path: s.File(rs).Path, Rows: rs.Rows, Dead: dead})
 	}
 	path := filepath.Join(u.root, rowset.ID{}.Part(uint32(u.version)).String())
 	scan := u.db.Blocks(u.Context(), &duck.Query{SQL: "FROM t", Tables: []duck.TableInput{in}, Types: value.Types(upsertColumns)})

@@ -14,6 +14,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/parquet"
+	"dorisgo/internal/bitmap"
 	"dorisgo/storage/rowfile"
 	"dorisgo/value"
 )
@@ -141,15 +142,27 @@ func TestSortOfLargeInt(t *testing.T) {
 	}
 }
 
+// deadRows is File.Dead for a file of so many rows.
+func deadRows(rows int, dead ...int) bitmap.Bitmap {
+	if len(dead) == 0 {
+		return nil
+	}
+	set := bitmap.New(rows)
+	for _, row := range dead {
+		set.With(row)
+	}
+	return set
+}
+
 func TestDeletedRows(t *testing.T) {
 	d, dir := open(t)
 	in := TableInput{Name: "t", Columns: numberCols, Blocks: []*block.Block{numbers(1000, 3)}}
-	for i, deleted := range [][]uint32{nil, {0, 1, 4999}, {2500}} {
+	for i, deleted := range [][]int{nil, {0, 1, 4999}, {2500}} {
 		path := filepath.Join(dir, fmt.Sprintf("%d.parquet", i))
 		if _, err := d.writeFile(t.Context(), path, numberCols, sequence([]*block.Block{numbers(0, 5000)}), nil); err != nil {
 			t.Fatal(err)
 		}
-		in.Files = append(in.Files, File{Path: path, Deleted: deleted})
+		in.Files = append(in.Files, File{Path: path, Dead: deadRows(5000, deleted...)})
 	}
 	for sql, want := range map[string]int64{
 		"SELECT count(*) FROM t":                                     3 + 5000 + 4997 + 4999,
@@ -242,12 +255,9 @@ func TestJoinsKnowSizes(t *testing.T) {
 		in.Files = append(in.Files, File{Path: path, Rows: info.Rows})
 	}
 	few := TableInput{Name: "u", Columns: cols, Blocks: []*block.Block{numbers(0, 3000)}}
-	listed := TableInput{Name: "t", Columns: cols, Files: []File{in.Files[0]}}
-	listed.Files[0].Deleted = []uint32{1, 2, 3, 4, 5, 6, 7, 8}
 	for sql, tables := range map[string][]TableInput{
 		"FROM t JOIN u USING (n)": {in, few},
 		"FROM u JOIN t USING (n)": {in, few},
-		"FROM t":                  {listed},
 	} {
 		// The second child of a join makes its hash table.
 		plan := strs(mustAll(t, d, &Query{SQL: "EXPLAIN (FORMAT json) " + sql, Tables: tables}).Col(1))

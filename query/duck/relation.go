@@ -26,12 +26,6 @@ type File struct {
 	RowBytes int64
 	// Dead has the numbers (from 0) of the rows that do not exist any more; nil for none.
 	Dead bitmap.Bitmap
-	// Deleted, if it is set instead, lists them in ascending order. That costs a join.
-	Deleted []uint32
-	// Except, if it is set instead, names such rows by their values in ExceptBy:
-	// columns of the file that the relation does not have.
-	Except   *block.Block
-	ExceptBy []value.Column
 	// Without, if it is set instead, are predicates of which such rows match one.
 	Without []block.Predicate
 	// skipped are set by Skip.
@@ -106,11 +100,7 @@ func (c *conn) create(ctx context.Context, in TableInput, q *Query) error {
 		return err
 	}
 	for _, alike := range groups {
-		scans, err := c.scans(ctx, alike)
-		if err != nil {
-			return err
-		}
-		parts = append(parts, scans...)
+		parts = append(parts, c.scans(alike)...)
 	}
 	return c.exec(ctx, "CREATE TEMP VIEW "+quoteIdent(in.Name)+" AS "+strings.Join(parts, " UNION ALL "))
 }
@@ -169,41 +159,17 @@ func (in *TableInput) byStoredColumns(ctx context.Context) (parts []*TableInput,
 	return parts, nil
 }
 
-// scans are the SELECTs over files that can share a scan: those of scanLive,
-// one for all that share an Except, one for each of the others.
-func (c *conn) scans(ctx context.Context, in *TableInput) ([]string, error) {
-	var out []string
+// scans are the SELECTs over files that can share a scan: those of scanLive, and one for each file with predicates.
+func (c *conn) scans(in *TableInput) (out []string) {
 	var whole []File
-	joined := map[*block.Block]bool{}
-	for i, f := range in.Files {
+	for _, f := range in.Files {
 		if len(f.Without) > 0 {
 			out = append(out, scanWithout(in.Columns, f))
-			continue
-		}
-		if f.Except != nil {
-			if joined[f.Except] {
-				continue
-			}
-			joined[f.Except] = true
-			sharing := slices.DeleteFunc(slices.Clone(in.Files[i:]), func(o File) bool { return o.Except != f.Except })
-			scan, err := c.scanExcept(ctx, fmt.Sprintf("%s:except:%d", in.Name, i), in.Columns, sharing)
-			if err != nil {
-				return nil, err
-			}
-			out = append(out, scan)
-			continue
-		}
-		if len(f.Deleted) == 0 {
+		} else {
 			whole = append(whole, f)
-			continue
 		}
-		scan, err := c.scanDeleted(ctx, fmt.Sprintf("%s:deleted:%d", in.Name, i), in.Columns, f)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, scan)
 	}
-	return append(c.scanLive(in.Columns, whole), out...), nil
+	return append(c.scanLive(in.Columns, whole), out...)
 }
 
 // scanFiles reads columns by their unique ids. Column names inside files are

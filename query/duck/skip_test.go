@@ -50,10 +50,11 @@ func TestSkippedGroupsAreNotRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		f.Skip(ranges)
-		for _, f.Deleted = range [][]uint32{nil, {uint32(kept[0] * rows)}} {
+		for _, dead := range [][]int{nil, {kept[0] * rows}} {
+			f.Dead = deadRows(groups*rows, dead...)
 			q := &Query{SQL: "SELECT count(*) FROM t WHERE text_match(s, 'row', 'MATCH_ANY', 'parser=english')", Tables: []TableInput{{Name: "t", Columns: cols, Files: []File{f}}}}
-			if b, _, err := all(t, d, q); err != nil || b.Col(0).Int64(0) != int64(len(kept)*rows-len(f.Deleted)) {
-				t.Errorf("groups %v without rows %v: %v", kept, f.Deleted, err)
+			if b, _, err := all(t, d, q); err != nil || b.Col(0).Int64(0) != int64(len(kept)*rows-len(dead)) {
+				t.Errorf("groups %v without rows %v: %v", kept, dead, err)
 			}
 		}
 	}

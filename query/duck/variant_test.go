@@ -63,7 +63,7 @@ func TestPathsOfFiles(t *testing.T) {
 			}
 			switch r.IntN(3) {
 			case 0:
-				f.Deleted, rows = []uint32{0}, rows.Slice(1, 100)
+				f.Dead, rows = deadRows(100, 0), rows.Slice(1, 100)
 			case 1:
 				f.Without = []block.Predicate{{{Column: cols[1], Op: block.IsNull, Values: block.New(value.Types(cols[1:2]))}}}
 			}

@@ -2,11 +2,13 @@ package exec
 
 import (
 	"context"
+	"slices"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/query/duck"
 	"dorisgo/storage"
+	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablescan"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -27,8 +29,7 @@ func (f *fragment) addPlain(ctx context.Context, in *duck.TableInput, tablets pi
 }
 
 func (f *fragment) addWhole(ctx context.Context, in *duck.TableInput, s *storage.Snapshot, cache *tablescan.Cache) error {
-	files := s.Files()
-	if len(files) < len(s.Rowsets) {
+	if slices.ContainsFunc(s.Rowsets, func(rs *tablet.Rowset) bool { return rs.Kind == rowset.Inline }) {
 		in.Rows = then(in.Rows, f.inlineRows(ctx, s, in.Columns))
 	}
 	for _, stored := range s.Rowsets {
@@ -38,7 +39,6 @@ func (f *fragment) addWhole(ctx context.Context, in *duck.TableInput, s *storage
 			continue
 		}
 		if rs.Rows == 0 { // a scan without units cannot tell whether the file is split
-			files = files[1:]
 			continue
 		}
 		scan, err := tablescan.OpenRowsets(ctx, cache, []tablescan.Rowset{rs}, tablescan.Request{Columns: in.Columns})
@@ -50,14 +50,12 @@ func (f *fragment) addWhole(ctx context.Context, in *duck.TableInput, s *storage
 				return err
 			}
 			tablescan.Expect(scan.Units)
-			in.Rows, files = then(in.Rows, f.feed(scan, tablescan.Division{Units: scan.Units, Rows: rs.Rows}).Blocks(ctx, len(in.Columns))), files[1:]
+			in.Rows = then(in.Rows, f.feed(scan, tablescan.Division{Units: scan.Units, Rows: rs.Rows}).Blocks(ctx, len(in.Columns)))
 			continue
 		}
-		file, err := f.engineFile(ctx, rs, files[0])
-		if err != nil {
+		if err := f.addFile(ctx, in, rs); err != nil {
 			return err
 		}
-		in.Files, files = append(in.Files, file), files[1:]
 	}
 	return nil
 }

@@ -144,10 +144,7 @@ func (f *fragment) addFile(ctx context.Context, in *duck.TableInput, rs tablesca
 
 // engineFile describes a rowset's file to the engine.
 func (f *fragment) engineFile(ctx context.Context, rs tablescan.Rowset, c rowfile.File) (duck.File, error) {
-	file := duck.File{
-		Path: c.Path, Source: c.Source, Rows: c.Rows, RowBytes: c.RowBytes,
-		Deleted: c.Deleted, Except: c.Dead, ExceptBy: rowfile.AddressColumns, Without: c.Without,
-	}
+	file := duck.File{Path: c.Path, Source: c.Source, Rows: c.Rows, RowBytes: c.RowBytes, Without: c.Without}
 	err := f.trace(ctx, rs, &file)
 	return file, err
 }

@@ -61,8 +61,7 @@ type File struct {
 	Columns    []value.Column
 	Start, End int64
 	// Readers must leave out the dead rows, which Rows includes. Either Deleted has
-	// their row numbers, ascending, or Dead their values of AddressColumns. The files
-	// of a snapshot share one Dead, so that they can be read in one scan.
+	// their row numbers, ascending, or Dead their values of AddressColumns.
 	Deleted []uint32
 	Dead    *block.Block
 	// Keys is set if Deleted or Dead are instead the only rows to read. It has their key

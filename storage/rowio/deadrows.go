@@ -30,19 +30,6 @@ func setDead(f *rowfile.File, rs *tablet.Rowset, dead []pk.Row) {
 	}
 }
 
-// shareDead joins the lists of files of one tablet, in which no address occurs twice.
-func shareDead(files []rowfile.File) {
-	var all *block.Block
-	for i, f := range files {
-		if all == nil {
-			all = f.Dead
-		} else if f.Dead != nil {
-			all.AppendBlock(f.Dead)
-			files[i].Dead = all
-		}
-	}
-}
-
 func appendAddress(b *block.Block, col int, row pk.Row) {
 	b.Col(col).AppendInt64(row.Version)
 	b.Col(col + 1).AppendInt64(row.N)

@@ -48,7 +48,6 @@ func (s *Live) Files() []rowfile.File {
 			files = append(files, f)
 		}
 	}
-	shareDead(files)
 	return files
 }
 
