@@ -12,7 +12,6 @@ import (
 	"dorisgo/be/streamload"
 	"dorisgo/direct"
 	"dorisgo/doriserr"
-	"dorisgo/internal/lazyctx"
 	"dorisgo/load/record"
 	"dorisgo/meta/priv"
 	"dorisgo/rpc/bepb"
@@ -59,7 +58,9 @@ func (n *Node) WriteDirect(ctx context.Context, h *bepb.DirectHead, body io.Read
 // serveSmallDirect runs a direct write that a frontend passes on in one message.
 func (n *Node) serveSmallDirect(ctx context.Context, r *bepb.DirectWriteRequest) (proto.Message, error) {
 	if r.TimeoutMs > 0 {
-		ctx = lazyctx.WithTimeout(ctx, time.Duration(r.TimeoutMs)*time.Millisecond)
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Duration(r.TimeoutMs)*time.Millisecond)
+		defer cancel()
 	}
 	return n.WriteDirect(ctx, r.Head, bytes.NewReader(r.Data))
 }

@@ -14,7 +14,6 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/audit"
-	"dorisgo/internal/lazyctx"
 	"dorisgo/internal/route"
 	"dorisgo/load/record"
 	"dorisgo/meta/priv"
@@ -55,7 +54,8 @@ func (rt *Route) Rule() *priv.Rule { return priv.For("FE BE " + rt.Pattern) }
 func (rt *Route) Handler(n *Node) http.HandlerFunc {
 	open := rt.Rule().Open()
 	return func(w http.ResponseWriter, r *http.Request) {
-		ctx := lazyctx.WithTimeout(r.Context(), requestTime)
+		ctx, cancel := context.WithTimeout(r.Context(), requestTime)
+		defer cancel()
 		deadline, _ := ctx.Deadline()
 		_ = http.NewResponseController(w).SetReadDeadline(deadline) // without a connection no read blocks
 		body := r.Body

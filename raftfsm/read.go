@@ -9,7 +9,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"dorisgo/doriserr"
-	"dorisgo/internal/lazyctx"
 	"dorisgo/internal/retry"
 )
 
@@ -159,7 +158,7 @@ func (n *Node) catchUp(ctx context.Context, strong, try bool) error {
 			return nil
 		}
 	}
-	bound, cancel := lazyctx.WithTimer(ctx, catchUpBound)
+	bound, cancel := context.WithTimeout(ctx, catchUpBound)
 	defer cancel()
 	var reason error
 	for {

@@ -12,7 +12,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/doriserr"
-	"dorisgo/internal/lazyctx"
 	"dorisgo/internal/retry"
 )
 
@@ -39,9 +38,6 @@ type Calls struct {
 	open   func(ctx context.Context) (*Messages, error)
 	ctx    context.Context //nolint:containedctx // ends with Close
 	cancel context.CancelFunc
-	// pipe is set if the service is in this process.
-	pipe    *pipe
-	service string
 
 	mu      sync.Mutex
 	conn    *Messages
@@ -80,11 +76,6 @@ func (c *Calls) Call(ctx context.Context, request, reply proto.Message) error {
 	m, err := c.connect(ctx)
 	if err != nil {
 		return &notSentError{err}
-	}
-	if c.pipe != nil { // the connection has proved who is there
-		if made, err := c.pipe.direct.Load().call(ctx, c.service, request, reply); made {
-			return err
-		}
 	}
 	id, answer, err := c.send(ctx, m, request, reply)
 	if err != nil {
@@ -139,17 +130,17 @@ const (
 // CallIfReached is Call for a request that another peer could take, and that should not wait long before it leaves. If
 // giveUp returns true while it waits for the answer, the error is Unknown.
 //
-// It notices the end of ctx up to 100 ms late. Its requests are many and small, so they share one timer for both checks:
-// a timer and a context for each would cost as much as the rest of the call.
+// It notices the end of ctx up to 100 ms late. Its requests are many and small, so they share one timer for both checks.
 func (c *Calls) CallIfReached(ctx context.Context, request, reply proto.Message, giveUp func() bool) error {
-	if c.pipe != nil && c.pipe.allowsDirect { // the handler runs on this goroutine, and ends with ctx
-		return c.Call(ctx, request, reply)
-	}
-	m, err := c.connect(lazyctx.WithTimeout(ctx, reachTime))
+	reaching, reached := context.WithTimeout(ctx, reachTime)
+	m, err := c.connect(reaching)
+	reached()
 	if err != nil {
 		return &notSentError{err}
 	}
-	id, answer, err := c.send(lazyctx.WithTimeout(ctx, queueTime), m, request, reply)
+	queueing, sent := context.WithTimeout(ctx, queueTime)
+	id, answer, err := c.send(queueing, m, request, reply)
+	sent()
 	if err != nil {
 		return err
 	}

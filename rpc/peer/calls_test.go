@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/test/bufconn"
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/doriserr"
@@ -342,7 +343,7 @@ func TestAPeerThatDoesNotRead(t *testing.T) {
 			return &bepb.LoadReply{Label: long}, nil
 		})
 		go srv.Serve(l)
-		conn, err := l.(*pipe).Dial()
+		conn, err := l.(*bufconn.Listener).Dial()
 		if err != nil {
 			t.Fatal(err)
 		}

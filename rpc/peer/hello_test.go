@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/grpc/test/bufconn"
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/doriserr"
@@ -269,7 +270,7 @@ func TestSilentPeersKeepNobodyOut(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 2 * maxHandshakes {
-			conn, err := l.(*pipe).Dial()
+			conn, err := l.(*bufconn.Listener).Dial()
 			if err != nil {
 				t.Fatal(err)
 			}
