@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	// reference is a path in backquotes, optionally with a declaration of that package: `be/write.sharer.commit`.
+	// reference is a path in backquotes, optionally with a declaration of that package: `be/write.Writer.joinDraft`.
 	reference = regexp.MustCompile("`([a-z]+(?:/[a-z]+)*)((?:\\.\\w+)*)`")
 	// testCommand is the command with which a walk-through ends.
 	testCommand = regexp.MustCompile(`make test-one PKG=\./(\S+) TEST=(\w+)`)

@@ -17,6 +17,7 @@ func TestDesignNamesWhatExists(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	page = append(page, read(t, "docs/internals/extending.md")...)
 	paths := regexp.MustCompile("`([a-z]+(?:/[a-z_*]+)+(?:\\.[a-z]+)?)`").FindAllStringSubmatch(string(page), -1)
 	rows := regexp.MustCompile(`(?m)^\| (\d) \| (.*) \|$`).FindAllStringSubmatch(string(page), -1)
 	if len(paths) == 0 || len(rows) == 0 {
@@ -24,7 +25,7 @@ func TestDesignNamesWhatExists(t *testing.T) {
 	}
 	for _, p := range paths {
 		if files, _ := filepath.Glob(filepath.Join(root, p[1])); len(files) == 0 {
-			t.Errorf("docs/internals/design.md names %s, which does not exist", p[1])
+			t.Errorf("docs/internals/design.md or extending.md names %s, which does not exist", p[1])
 		}
 	}
 	for _, r := range rows {

@@ -99,6 +99,7 @@ nav:
       - CONTRIBUTING.md
       - docs/internals/README.md
       - docs/internals/design.md
+      - docs/internals/extending.md
       - docs/internals/glossary.md
       - Walk-throughs:
           - docs/internals/tours/insert.md
