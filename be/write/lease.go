@@ -187,7 +187,8 @@ func NewLeases(w *Writer) *Leases {
 // Run returns once the rows that compute makes for t are committed, or have failed. If an earlier commit has the token, it returns that one.
 func (ls *Leases) Run(ctx context.Context, t *meta.Table, token txn.Token, compute Compute) (sink.Txn, error) {
 	if token.Key != 0 {
-		stored, _, err := ls.w.Sink.CheckToken(ctx, t.ID, token)
+		// A repeat that got past this check would find its own keys taken, and its commit would be refused.
+		stored, _, err := ls.w.Sink.CheckTokenWithin(ctx, t.ID, token, roundWait)
 		if err != nil {
 			return sink.Txn{}, err
 		}
