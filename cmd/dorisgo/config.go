@@ -145,12 +145,13 @@ func loadRole(role string, src conf.Source) (entries []conf.Entry, warnings []st
 	}
 	log := slog.New(told{slog.DiscardHandler, &warnings})
 	keys, err := peers.open(log)
+	var host string
 	if err == nil && role != "standalone" {
-		_, _, err = peers.hosts(keys.Tokens, log)
+		_, host, err = peers.hosts(keys.Tokens, log)
 	}
 	for _, f := range certs {
 		if f.Cert != "" {
-			_, bad := trust.Open(f, log)
+			_, bad := trust.NewAuthority(nil, host).Server(f, log)
 			err = errors.Join(err, bad)
 		}
 	}

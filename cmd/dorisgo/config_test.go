@@ -6,13 +6,18 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"dorisgo/internal/trust/trusttest"
 )
 
 // TestConfigCheck: what a start would refuse is said without one, and no secret.
 func TestConfigCheck(t *testing.T) {
 	dir := t.TempDir()
 	const secret = "hunter2-hunter2-hunter2"
+	own := trusttest.NewAuthority(t).Write(t, dir)
+	withCert := fmt.Sprintf("ssl_certificate_path = %s\nssl_private_key_path = %s\ncluster_token = %s\n", own.Cert, own.Key, secret)
 	for _, tt := range []struct{ name, text, out, err string }{
+		{"be-spare.conf", withCert + "advertise_host = db4", "add db4 to its names", ""},
 		{"fe.conf", "advertise_host = db1\ncluster_token = " + secret, "is fine", ""},
 		{"be-1.conf", "JAVA_OPTS = x", `"JAVA_OPTS" is ignored`, ""},
 		{"be.conf", "be_prot = 1\nwebserver_port = x\ncluster_token: " + secret, "", "be_port"},

@@ -77,7 +77,7 @@ func withPorts(src conf.Source, dir string) (conf.Source, error) {
 }
 
 // localNode is a node as its machine reaches it.
-type localNode struct{ name, addr, url string }
+type localNode struct{ name, addr string }
 
 // localNodes are the nodes that a configuration describes: that of a role, or both.
 func localNodes(role string, src conf.Source) (nodes []localNode, err error) {
@@ -97,23 +97,18 @@ func localNodes(role string, src conf.Source) (nodes []localNode, err error) {
 	if role != "be" {
 		_, err := f.Load(src)
 		errs = append(errs, err)
-		nodes = append(nodes, newLocalNode("frontend", "http", f.ListenHost.Get(), f.HTTPPort.Int()))
+		nodes = append(nodes, newLocalNode("frontend", f.ListenHost.Get(), f.HTTPPort.Int()))
 	}
 	if role != "fe" {
 		_, err := b.Load(src)
 		errs = append(errs, err)
-		scheme := "http"
-		if b.HTTPS.Get() {
-			scheme = "https"
-		}
-		nodes = append(nodes, newLocalNode("backend", scheme, b.ListenHost.Get(), b.WebPort.Int()))
+		nodes = append(nodes, newLocalNode("backend", b.ListenHost.Get(), b.WebPort.Int()))
 	}
 	return nodes, errors.Join(errs...)
 }
 
-func newLocalNode(name, scheme, host string, port int) localNode {
-	addr := net.JoinHostPort(reachable(host), strconv.Itoa(port))
-	return localNode{name, addr, scheme + "://" + addr + "/api/health/ready"}
+func newLocalNode(name, host string, port int) localNode {
+	return localNode{name, net.JoinHostPort(reachable(host), strconv.Itoa(port))}
 }
 
 // readiness is a node of this machine as `health` prints it.
@@ -181,8 +176,10 @@ func (n localNode) dial(ctx context.Context) error {
 }
 
 // ask returns nil if a node says that it is ready for clients, or else why it is not.
-func (n localNode) ask(ctx context.Context) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, n.url, http.NoBody)
+func (n localNode) ask(ctx context.Context) error { return n.askBy(ctx, "http") }
+
+func (n localNode) askBy(ctx context.Context, scheme string) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+"://"+n.addr+"/api/health/ready", http.NoBody)
 	if err != nil {
 		return err
 	}
@@ -196,6 +193,9 @@ func (n localNode) ask(ctx context.Context) error {
 		return fmt.Errorf("the %s does not answer at %s: %w", n.name, n.addr, err)
 	}
 	defer res.Body.Close()
+	if res.StatusCode == http.StatusBadRequest && scheme == "http" { // as with enable_https
+		return n.askBy(ctx, "https")
+	}
 	b, err := io.ReadAll(io.LimitReader(res.Body, 4096))
 	if err == nil && res.StatusCode != http.StatusOK {
 		err = errors.New(strings.TrimSpace(string(b)))

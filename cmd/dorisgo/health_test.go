@@ -65,6 +65,7 @@ func TestHealth(t *testing.T) {
 		{"a frontend that is down", "fe --set " + fe + closed, 1, "the frontend does not answer at 127.0.0.1:" + closed},
 		{"a backend", "be --conf " + file("listen_host = 127.0.0.1\n"+be+port(up)), 0, "backend: ready"},
 		{"a backend with HTTPS", "be --conf " + file("enable_https = true\n"+be+port(secure)), 0, "backend: ready"},
+		{"a backend with HTTPS, without its file", "be --set " + be + port(secure), 0, "backend: ready"},
 		{"a frontend in a container", "--set " + fe + port(up) + " --set " + be + closed, 0, "frontend: ready"},
 		{"a standalone that is half ready", "--set " + fe + port(up) + " --set " + be + port(busy), 1, "it waits for db2"},
 		{"a frontend that is ready later", "--wait 1m fe --set " + fe + port(late), 0, "frontend: ready"},

@@ -7,7 +7,7 @@ packages=(
   mariadb-client mariadb-server-core sysbench curl gcc libc6-dev libmariadb-dev
   default-jdk-headless libmariadb-java libhikaricp-java jmeter jmeter-java
   python3-pymysql python3-mysqldb python3-sqlalchemy python3-pandas python3-requests
-  nodejs node-mysql libdbd-mysql-perl
+  nodejs node-mysql libdbd-mysql-perl haproxy
 )
 [ "${1:-}" != syslog ] || packages=()
 # These two exclude each other, and either would become the machine's log daemon. So they are

@@ -71,4 +71,5 @@ stop
 
 echo "#### three FEs and three BEs, which fail in turn"
 $here/failover.sh
+$here/balancer.sh
 echo "clients: all examples passed"

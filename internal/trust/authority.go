@@ -61,6 +61,9 @@ func (a *Authority) Server(files Files, log *slog.Logger) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
+	if a.host != "" && certs.get().leaf.VerifyHostname(a.host) != nil {
+		log.Warn("the certificate does not name this node, so clients that verify it will fail, also after a redirect: add "+a.host+" to its names", "file", files.Cert)
+	}
 	return certs.Server(), nil
 }
 

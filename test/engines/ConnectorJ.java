@@ -1,3 +1,5 @@
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.DriverManager;
@@ -41,7 +43,21 @@ public final class ConnectorJ {
         }
         cursors();
         groupCommit();
+        firstFrontendDown(args[0]);
         Checks.exit();
+    }
+
+    /** The URL of docs/services.md. Without loadbalance, the connection would be read-only. */
+    private static void firstFrontendDown(String port) {
+        Checks.expect("an INSERT while the first frontend is down", "1", () -> {
+            try (Socket down = new Socket()) {
+                down.bind(new InetSocketAddress("127.0.0.1", 0));
+                String url = "jdbc:mysql:loadbalance://127.0.0.1:" + down.getLocalPort() + ",127.0.0.1:" + port + "/" + db + "?user=root";
+                try (Connection c = DriverManager.getConnection(url)) {
+                    return Checks.ask(c, "INSERT INTO log VALUES (-2, 'balanced')");
+                }
+            }
+        });
     }
 
     private static void parameters(String options) throws SQLException {
