@@ -357,6 +357,7 @@ func (n *Node) wire(members *member.Members) {
 	backups.Migrate = func(db string, saved []*meta.Table) { migrate.SavedViews(db, saved, n.rootEnv()) }
 	routines := &routineload.Jobs{Node: n.Raft, Dial: n.Backends.Dial, WhiteList: cfg.KafkaBrokers, Router: &n.router, Logger: n.log}
 	n.catalog = &access.Catalog{Node: n.Raft, Leased: n.Raft.HasCatalogLease, SchemaTable: show.SchemaTable, Variables: variables, Logger: n.log}
+	backups.Zone = n.catalog.Zone
 	env := upkeep.Env{Catalog: n.catalog, Changer: n.changer, Reports: n.Reports, Limits: func() upkeep.Limits { return cfg.Limits().Upkeep() }, Logger: n.log}
 	n.partitions = partitions.New(env, func(id int64) bool { return !n.router.Health().HasRoom(id) })
 	n.Retention = &retention.Keeper{Env: env, Backends: n.Backends, Clock: &wallclock.Clock{Node: n.Raft, Logger: n.log}, AddDue: n.partitions.AddDue}

@@ -37,6 +37,8 @@ type Account struct {
 	// EndedLogins are the latest logins to the web page that the user has logged out of, in ascending order. A login
 	// is known by the second at which it would expire.
 	EndedLogins []int64
+	// Held makes logins wait for the end of a rebuild.
+	Held bool
 }
 
 // maxEndedLogins bounds Account.EndedLogins. Apply depends on it.

@@ -35,7 +35,7 @@ func golden(t *testing.T, path string) []byte {
 
 func TestEverySampleHasEveryCommand(t *testing.T) {
 	seen := map[string]bool{}
-	for _, c := range slices.Concat(samples(), level2Samples, replaceSamples(), indexSamples(), routineSamples(), claimSamples, lockSamples, accountSamples, quotaSamples, heldBackSamples, sizeSamples, coldSamples, folderSamples, siteSamples, floorSamples, ttlSamples, historySamples) {
+	for _, c := range slices.Concat(samples(), level2Samples, replaceSamples(), indexSamples(), routineSamples(), claimSamples, lockSamples, accountSamples, quotaSamples, heldBackSamples, rebuildSamples, sizeSamples, coldSamples, folderSamples, siteSamples, floorSamples, ttlSamples, historySamples) {
 		seen[CommandName(c)] = true
 	}
 	fields := (&metapb.Command{}).ProtoReflect().Descriptor().Oneofs().ByName("body").Fields()

@@ -14,6 +14,7 @@ var backupCommands = []*commandType{
 	define[*EndBackupJob]("end_backup_job", inStatement|changesCatalog),
 	define[*StageRestore]("stage_restore", changesCatalog),
 	define[*CommitRestore]("commit_restore", changesCatalog),
+	define[*RestoreGlobal]("restore_global", inStatement|changesCatalog),
 	defineBy("create_repository", inStatement|changesCatalog,
 		func(c *CreateRepository) *metapb.Repository { return repositoryToPB(&c.Repository) },
 		func(p *metapb.Repository) *CreateRepository { return &CreateRepository{*repositoryFromPB(p)} }),
@@ -145,9 +146,9 @@ func (c *BeginBackupJob) apply(s *State) (Result, error) {
 	}
 	var ended []*BackupJob
 	for _, o := range s.BackupJobs() {
-		if o.Ended {
+		if o.Ended && !s.Rebuilding() { // the jobs of a rebuild tell how far it has come
 			ended = append(ended, o)
-		} else if o.DB == j.DB {
+		} else if !o.Ended && o.DB == j.DB {
 			return Result{}, doriserr.New(doriserr.Blocked, "Can only run one backup or restore job of a database at same time: job %d is running", o.ID)
 		}
 	}

@@ -29,6 +29,7 @@ import (
 //   - a SUM column is widened without a rewrite, and one of FLOAT may become DOUBLE;
 //   - a table remembers the chunks of files that it got;
 //   - a table has a fence for automatic ids;
+//   - a cluster can be rebuilt from a global snapshot;
 //   - an account remembers the logins to the web page that have ended;
 //   - a transaction may have DELETEs by predicate, in the same version as its rows;
 //   - a commit may have derived tokens, and a label outlives its transaction;
@@ -111,6 +112,10 @@ func (s *State) MayPropose(c Command) error {
 	case *StageOverwrite:
 		if c.Read != nil {
 			return s.CheckOverwriteReads()
+		}
+	case *RestoreGlobal:
+		if s.featureLevel < RebuildLevel {
+			return doriserr.New(doriserr.Unsupported, "a rebuild needs feature level %d, and this cluster is at %d: finish its upgrade", RebuildLevel, s.featureLevel)
 		}
 	case *AlterUser:
 		if s.featureLevel < ClosedLevel && slices.ContainsFunc(c.Options, func(o UserOption) bool { return o.Kind == EndLogin }) {

@@ -176,6 +176,7 @@ func recordLogs(t *testing.T) {
 	logs = append(logs, seriesLog(t), walkPartial(t), readingLog(t))
 	logs = append(logs, walkChunks(t), walkEndedLogins(t))
 	logs = append(logs, walkFloor(t).log)
+	logs = append(logs, walkRebuild(t))
 	for _, log := range append(logs, level3Logs(t)...) {
 		b := binary.AppendUvarint(nil, uint64(len(log)))
 		for _, data := range log {

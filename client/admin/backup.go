@@ -100,9 +100,14 @@ func (o *BackupOrder) Run(ctx context.Context, c *client.Conn, progress io.Write
 	if failure != nil && !client.Is(failure, doriserr.IncompleteBackup) {
 		return nil, failure
 	}
+	_ = TellWarnings(ctx, c, progress) //nolint:errcheck // the next statement reports a lost connection
+	return o.await(ctx, c, verb, failure, progress)
+}
+
+// await waits for the end of the job. failure is the error of its statement.
+func (o *BackupOrder) await(ctx context.Context, c *client.Conn, verb string, failure error, progress io.Writer) (*BackupJob, error) {
 	ctx, cancel := context.WithTimeout(ctx, o.Timeout+time.Minute)
 	defer cancel()
-	_ = TellWarnings(ctx, c, progress) //nolint:errcheck // the next statement reports a lost connection
 	for told := ""; ; {
 		job, err := o.latest(ctx, c, verb)
 		state := strings.TrimSpace(job["State"] + " " + job["Progress"] + " " + job["TaskErrMsg"])

@@ -20,14 +20,14 @@ import (
 // Rotation backs up databases into snapshots named PREFIX-DATABASE-CLUSTER-TIME, and deletes the oldest of these.
 type Rotation struct {
 	Repository, Prefix string
-	// Databases is empty for all that have tables or views.
+	// Databases is empty for the whole cluster: a global snapshot, whose DATABASE is empty, and all databases that have tables or views.
 	Databases []string
 	// Keep is how many snapshots of each database stay, the new one included.
 	Keep int
 	// Timeout bounds each database's backup.
 	Timeout time.Duration
 
-	// cluster is the id of the cluster, which may share its repository with others.
+	// cluster is the clusterHash.
 	cluster string
 }
 
@@ -66,7 +66,16 @@ func (r *Rotation) stem(db string) string {
 	if short != db {
 		short += fmt.Sprintf("_%.4x", sha256.Sum256([]byte(db)))
 	}
-	return fmt.Sprintf("%s-%s-%.4x-", r.Prefix, short, sha256.Sum256([]byte(r.cluster)))
+	return fmt.Sprintf("%s-%s-%s-", r.Prefix, short, r.cluster)
+}
+
+// clusterHash tells a cluster's snapshots from those of others that share its repository.
+func clusterHash(ctx context.Context, c *client.Conn) (hash string, err error) {
+	frontends, err := ask(ctx, c, "SHOW FRONTENDS")
+	for _, f := range frontends {
+		hash = fmt.Sprintf("%.4x", sha256.Sum256([]byte(f["ClusterId"])))
+	}
+	return hash, err
 }
 
 // Run backs up each database, even if an earlier one fails. It deletes a database's old snapshots only after the new one is complete.
@@ -74,24 +83,23 @@ func (r *Rotation) Run(ctx context.Context, c *client.Conn, progress io.Writer) 
 	if err := r.Check(); err != nil {
 		return nil, err
 	}
-	frontends, err := ask(ctx, c, "SHOW FRONTENDS")
-	if err != nil {
+	if r.cluster, err = clusterHash(ctx, c); err != nil {
 		return nil, err
-	}
-	for _, f := range frontends {
-		r.cluster = f["ClusterId"]
 	}
 	databases, err := r.smallestFirst(ctx, c)
 	if err != nil {
 		return nil, err
+	}
+	if len(r.Databases) == 0 {
+		databases = slices.Insert(databases, 0, "")
 	}
 	snapshots := sync.OnceValues(func() ([]Snapshot, error) { return Snapshots(ctx, c, r.Repository) })
 	var failures []error
 	var pruneErr error
 	for _, db := range databases {
 		order := BackupOrder{Repository: r.Repository, Snapshot: r.stem(db) + time.Now().UTC().Format(rotationTime), DB: db, Timeout: r.Timeout}
-		if _, err := order.Run(ctx, c, progress); err != nil {
-			failures = append(failures, fmt.Errorf("cannot back up database %s: %w", db, err))
+		if err := order.save(ctx, c, progress); err != nil {
+			failures = append(failures, err)
 			_ = c.Again(ctx) //nolint:errcheck // the session may be broken; the next statement reports if it still is
 			continue
 		}
@@ -109,6 +117,20 @@ func (r *Rotation) Run(ctx context.Context, c *client.Conn, progress io.Writer) 
 		}
 	}
 	return done, errors.Join(append(failures, pruneErr)...)
+}
+
+// save backs up a database, or else what is global.
+func (o *BackupOrder) save(ctx context.Context, c *client.Conn, progress io.Writer) error {
+	if o.DB != "" {
+		if _, err := o.Run(ctx, c, progress); err != nil {
+			return fmt.Errorf("cannot back up database %s: %w", o.DB, err)
+		}
+		return nil
+	}
+	if _, err := ask(ctx, c, "BACKUP GLOBAL SNAPSHOT %s TO %s", name(o.Snapshot), name(o.Repository)); err != nil {
+		return fmt.Errorf("cannot back up the accounts and settings: %w", err)
+	}
+	return TellWarnings(ctx, c, progress)
 }
 
 // prune deletes a database's surplus snapshots, and notes them in made. It may be repeated.

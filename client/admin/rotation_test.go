@@ -22,7 +22,7 @@ func TestSurplusSnapshots(t *testing.T) {
 		1: "[p-d-2e7d2c03-20260101-000000 p-d-2e7d2c03-20260102-000000 p-d-2e7d2c03-20990101-000000]",
 		3: "[p-d-2e7d2c03-20260101-000000]", 4: "[]", 9: "[]",
 	} {
-		r := Rotation{Prefix: "p", Keep: keep, cluster: "c"}
+		r := Rotation{Prefix: "p", Keep: keep, cluster: "2e7d2c03"}
 		if got := fmt.Sprint(r.surplus(all, Rotated{DB: "d", Snapshot: "p-d-2e7d2c03-20260103-000000"})); got != want {
 			t.Errorf("keeping %d deletes %s, want %s", keep, got, want)
 		}
@@ -30,7 +30,7 @@ func TestSurplusSnapshots(t *testing.T) {
 }
 
 func TestEveryDatabaseGetsItsOwnSnapshotName(t *testing.T) {
-	r, seen := Rotation{Prefix: strings.Repeat("p", 40)}, map[string]bool{}
+	r, seen := Rotation{Prefix: strings.Repeat("p", 40), cluster: "2e7d2c03"}, map[string]bool{}
 	for _, db := range []string{"a_b", "a$b", "aäb", strings.Repeat("d", 200), strings.Repeat("d", 201)} {
 		name := r.stem(db) + rotationTime
 		if seen[name] || !regexp.MustCompile(`^[-\w]{1,128}$`).MatchString(name) {

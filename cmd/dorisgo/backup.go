@@ -11,7 +11,7 @@ import (
 )
 
 func backupCommand() *cobra.Command {
-	c := &cobra.Command{Use: "backup", Short: "Back up databases to a repository that CREATE REPOSITORY has set up, and restore them"}
+	c := &cobra.Command{Use: "backup", Short: "Back up databases and accounts to a repository that CREATE REPOSITORY has set up, and restore them"}
 	c.AddCommand(backupJobCommand(&cobra.Command{
 		Use: "create REPOSITORY SNAPSHOT DATABASE [TABLE…]", Short: "Back up a database, or some of its tables, and wait until it is done",
 		Example: "  dorisgo backup create vault monday shop -H db1",
@@ -28,14 +28,14 @@ func backupCommand() *cobra.Command {
 		Example: "  dorisgo backup delete vault monday -H db1",
 	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
 		return found(admin.DropSnapshot(ctx, s, args[0], args[1]))
-	}, admin.Repositories), backupRotateCommand())
+	}, admin.Repositories), backupRotateCommand(), backupRebuildCommand())
 	return c
 }
 
 func backupRotateCommand() *cobra.Command {
 	var r admin.Rotation
 	c := &cobra.Command{
-		Use: "rotate REPOSITORY [DATABASE…]", Short: "Back up some or all databases, and delete the oldest snapshots that this command has made of them",
+		Use: "rotate REPOSITORY [DATABASE…]", Short: "Back up the whole cluster with its accounts, or some databases, and delete the oldest snapshots that this command has made",
 		Args: cobra.MinimumNArgs(1), Example: "  dorisgo backup rotate vault shop logs --keep 14 -H db1",
 		PreRunE: func(*cobra.Command, []string) error {
 			if err := r.Check(); err != nil {
@@ -53,12 +53,30 @@ func backupRotateCommand() *cobra.Command {
 	}, admin.Repositories)
 }
 
-func backupJobCommand(c *cobra.Command, o admin.BackupOrder) *cobra.Command {
-	c.Args = cobra.MinimumNArgs(3)
-	c.Flags().DurationVar(&o.Timeout, "timeout", 24*time.Hour, "how long the job may take")
+func backupRebuildCommand() *cobra.Command {
+	o := admin.BackupOrder{Restore: true}
+	c := &cobra.Command{
+		Use: "rebuild REPOSITORY [GLOBAL_SNAPSHOT]", Short: "Restore all that `backup rotate` has saved of a lost cluster into a new one, whose root has the same password",
+		Args: cobra.RangeArgs(1, 2), Example: "  dorisgo backup rebuild vault -H db1",
+	}
+	backupJobFlags(c, &o)
+	return askCluster(c, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
+		o.Repository = args[0]
+		o.Snapshot = first(args[1:])
+		return admin.Rebuild(ctx, s, o, c.ErrOrStderr())
+	}, admin.Repositories)
+}
+
+func backupJobFlags(c *cobra.Command, o *admin.BackupOrder) {
+	c.Flags().DurationVar(&o.Timeout, "timeout", 24*time.Hour, "how long a database's job may take")
 	if o.Restore {
 		c.Flags().IntVar(&o.Replicas, "replication-num", 0, "replicas of each tablet; by default as many as there were, but at least default_replication_num")
 	}
+}
+
+func backupJobCommand(c *cobra.Command, o admin.BackupOrder) *cobra.Command {
+	c.Args = cobra.MinimumNArgs(3)
+	backupJobFlags(c, &o)
 	return askCluster(c, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
 		o.Repository, o.Snapshot, o.DB, o.Tables = args[0], args[1], args[2], args[3:]
 		return found(o.Run(ctx, s, c.ErrOrStderr()))

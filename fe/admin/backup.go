@@ -12,6 +12,7 @@ import (
 	"dorisgo/fe/backup"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
+	"dorisgo/meta/priv"
 	"dorisgo/query/files"
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/token"
@@ -38,6 +39,8 @@ func (s *request) backupStatement(ctx context.Context, stmt ddl.Statement) error
 		}
 	case *ddl.Backup:
 		err = s.beginJob(ctx, st)
+	case *ddl.GlobalBackup:
+		err = s.globalBackup(ctx, st)
 	case *ddl.CancelBackup:
 		c, err = s.cancelBackup(st)
 	}
@@ -56,6 +59,28 @@ func (s *request) prepareRepository(ctx context.Context, r *meta.Repository) err
 		return err
 	}
 	return s.Backups.Prepare(ctx, r)
+}
+
+func (s *request) globalBackup(ctx context.Context, st *ddl.GlobalBackup) error {
+	root := s.Catalog.Snapshot().User(priv.Root)
+	if st.Restore {
+		if s.user.Vars.User != priv.Root { // the other accounts are replaced
+			return doriserr.New(doriserr.NoPrivilege, "Access denied; only root can rebuild a cluster")
+		}
+		saved, err := s.Backups.ReadGlobal(ctx, st.Repository, st.Snapshot, root)
+		if err != nil {
+			return err
+		}
+		return s.changeForLoads(ctx, &meta.RestoreGlobal{Snapshot: st.Snapshot, Saved: saved, Hold: st.Hold})
+	}
+	if !priv.HasPassword(root) {
+		const open = "root has no password to encrypt the snapshot, so whoever can read the repository would learn its hashes and keys: give root a password"
+		if s.mayActFor(priv.Root) != nil {
+			return doriserr.New(doriserr.NoPrivilege, "Access denied; %s, or back up as root", open)
+		}
+		s.user.Warn(open)
+	}
+	return s.Backups.SaveGlobal(ctx, st.Repository, st.Snapshot, root)
 }
 
 // momentWait is how long BACKUP waits for its job to take the moment, which it asks every momentPoll.

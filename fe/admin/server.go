@@ -90,7 +90,7 @@ func (s *request) run(ctx context.Context, stmt ddl.Statement, sql string) error
 		return s.alterDefinition(ctx, st)
 	case *ddl.AdminCleanTrash:
 		return s.cleanTrash(ctx, st)
-	case *ddl.CreateRepository, *ddl.DropRepository, *ddl.DropSnapshot, *ddl.Backup, *ddl.CancelBackup:
+	case *ddl.CreateRepository, *ddl.DropRepository, *ddl.DropSnapshot, *ddl.Backup, *ddl.GlobalBackup, *ddl.CancelBackup:
 		return s.backupStatement(ctx, st)
 	case *ddl.ColdStatement:
 		return s.coldStatement(ctx, st)

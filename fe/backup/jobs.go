@@ -49,6 +49,8 @@ type Jobs struct {
 	TakeIDs func(context.Context, *fepb.TakeIDsRequest) (*fepb.TakeIDsReply, error)
 	// Migrate changes saved tables and views of early releases before they are restored into a database; it may be nil.
 	Migrate func(db string, saved []*meta.Table)
+	// Zone is the global time zone.
+	Zone func() (*time.Location, error)
 	// Every is the pause between polls of the jobs, and the first one between attempts.
 	Every time.Duration
 

@@ -80,6 +80,19 @@ func (j *Jobs) Manifest(ctx context.Context, repo *meta.Repository, snapshot str
 	return reply.GetManifest(), err
 }
 
+// find reads a snapshot that is to be restored.
+func (j *Jobs) find(ctx context.Context, repository, snapshot string) (*meta.Repository, *bepb.Manifest, error) {
+	repo, err := j.Repository(repository)
+	if err != nil {
+		return nil, nil, err
+	}
+	m, err := j.Manifest(ctx, repo, snapshot)
+	if err == nil && m == nil {
+		err = noSnapshot(snapshot, repo)
+	}
+	return repo, m, err
+}
+
 // Drop removes a snapshot, and all files that no other one needs.
 func (j *Jobs) Drop(ctx context.Context, repository, snapshot string, ifExists bool) error {
 	repo, err := j.writable(repository)

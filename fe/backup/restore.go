@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -42,6 +43,8 @@ type restoration struct {
 	// ids is how many new ones they need.
 	ids       int64
 	omissions []omission
+	// rebuiltAt is when the job began, if it is part of a rebuild.
+	rebuiltAt time.Time
 }
 
 // CheckRestore refuses a restore that is bound to fail, and fills in its Timestamp. The warnings say what it will leave out.
@@ -71,16 +74,12 @@ func (p *restoration) replicasOfNewTables() (numbers []int32) {
 }
 
 func (j *Jobs) plan(ctx context.Context, job *meta.BackupJob) (*restoration, error) {
-	repo, err := j.Repository(job.Repository)
-	if err != nil {
-		return nil, err
-	}
-	m, err := j.Manifest(ctx, repo, job.Snapshot)
+	repo, m, err := j.find(ctx, job.Repository, job.Snapshot)
 	switch {
 	case err != nil:
 		return nil, err
-	case m == nil:
-		return nil, noSnapshot(job.Snapshot, repo)
+	case m.Global != nil:
+		return nil, refuse("snapshot %s is global, and has no tables: run `dorisgo backup rebuild` in a new cluster", job.Snapshot)
 	case job.Timestamp != "" && job.Timestamp != Timestamp(m):
 		return nil, refuse("snapshot %s has the timestamp %s, not %s", job.Snapshot, Timestamp(m), job.Timestamp)
 	}
@@ -99,6 +98,14 @@ func (j *Jobs) plan(ctx context.Context, job *meta.BackupJob) (*restoration, err
 		return nil, err
 	}
 	st := meta.CopyOf(j.Node)
+	if st.Rebuilding() {
+		zone, err := j.Zone()
+		if err != nil {
+			return nil, err
+		}
+		// Each attempt decides as the statement's warnings have told.
+		p.rebuiltAt = time.UnixMilli(cmp.Or(job.CreatedMs, time.Now().UnixMilli())).In(zone)
+	}
 	p.findExisting(st, job)
 	err = p.place(st, job.DB, j.Router.Health())
 	if err == nil && j.Beats != nil {
@@ -118,19 +125,16 @@ func renew(t *meta.Table, job *meta.BackupJob) {
 	if !t.Partitioned() {
 		t.Partitions[0].Name = t.Name
 	}
-	if !job.KeepDynamic { // retention might drop what was just restored
-		d := &t.Props.Dynamic
-		d.Enable, d.RetentionCount, d.RetentionBytes, d.TTL = false, 0, 0, ""
-		for _, h := range t.Histories {
-			h.TTL = ""
-		}
-	}
 }
 
 // create prepares a saved table that does not exist.
 func (p *restoration) create(t *meta.Table, job *meta.BackupJob) {
-	if !job.KeepDynamic && !t.Hidden() && (t.HasRetention() || t.Props.Dynamic.Enable) {
-		p.omit(t, `retention and dynamic partitions are switched off: set them again, or restore with "reserve_dynamic_partition_enable" = "true"`)
+	switch {
+	case job.KeepDynamic:
+	case p.rebuiltAt.IsZero():
+		p.dropRetention(t)
+	case t.HasRetention():
+		p.suspendRetention(t, job.DB, p.rebuiltAt)
 	}
 	renew(t, job)
 	for _, part := range t.KeptPartitions() {

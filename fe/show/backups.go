@@ -163,6 +163,9 @@ func snapshotRow(name string, m *bepb.Manifest, tables []*meta.Table) []string {
 			partitions[t.Name] = append(partitions[t.Name], t.PartitionLabel(p))
 		}
 	}
+	for _, db := range m.Databases {
+		names = append(names, db+".*")
+	}
 	details, _ := json.Marshal(partitions) // strings cannot fail
 	var bytes int64
 	for _, t := range m.Tablets {

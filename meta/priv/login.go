@@ -62,11 +62,13 @@ func CheckAccount(u *meta.User) error {
 // Expired reports whether a user's password has expired.
 func Expired(u *meta.User) bool { return u.ExpiresMs != 0 && time.Now().UnixMilli() >= u.ExpiresMs }
 
-// CheckLock refuses a user whom an administrator has locked, or whom failed logins have blocked.
+// CheckLock refuses a user whom an administrator has locked, whom failed logins have blocked, or who waits for a rebuild.
 func CheckLock(u *meta.User) error {
 	switch {
 	case u.Locked:
 		return &refusal{code: 3118, cause: doriserr.New(doriserr.AccessDenied, "Access denied for user '%s'@'%%'. Account is locked.", u.Name)}
+	case u.Held:
+		return &refusal{code: 3955, temporary: true, cause: doriserr.New(doriserr.AccessDenied, "Access denied for user '%s'@'%%' until the cluster has been rebuilt from its backup.", u.Name)}
 	case u.BlockedMs == 0:
 		return nil
 	}

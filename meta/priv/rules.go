@@ -111,7 +111,9 @@ var rules = []Rule{
 	{"SHOW STORAGE POLICY USING", cluster, []Privilege{Admin}},
 	{"BACKUP", database, []Privilege{Load}}, // also to cancel one
 	{"SHOW BACKUP", database, []Privilege{Load}},
-	{"RESTORE", cluster, []Privilege{Admin}}, // it reads the snapshots of any database
+	{"RESTORE", cluster, []Privilege{Admin}},       // it reads the snapshots of any database
+	{"BACKUP GLOBAL", cluster, []Privilege{Admin}}, // and all of root's, while root has no password to encrypt it
+	{"RESTORE GLOBAL", cluster, []Privilege{Node}}, // and the user must be root
 	{"SHOW RESTORE", database, []Privilege{Load}},
 
 	{"CREATE ROUTINE LOAD", table, []Privilege{Load}},  // also to alter, pause, resume or stop a job, and for each of its batches

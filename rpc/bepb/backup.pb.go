@@ -95,7 +95,11 @@ type Manifest struct {
 	RoutineLoads [][]byte `protobuf:"bytes,9,rep,name=routine_loads,json=routineLoads,proto3" json:"routine_loads,omitempty"`
 	DatabaseTtl  string   `protobuf:"bytes,10,opt,name=database_ttl,json=databaseTtl,proto3" json:"database_ttl,omitempty"`
 	// By partition: the wall clock of its last write.
-	WrittenMs     map[int64]int64 `protobuf:"bytes,11,rep,name=written_ms,json=writtenMs,proto3" json:"written_ms,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	WrittenMs map[int64]int64 `protobuf:"bytes,11,rep,name=written_ms,json=writtenMs,proto3" json:"written_ms,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// A global snapshot has no database and no tables, but the encrypted meta.State.EncodeGlobal,
+	// and the names of the databases that had tables or views.
+	Global        []byte   `protobuf:"bytes,12,opt,name=global,proto3" json:"global,omitempty"`
+	Databases     []string `protobuf:"bytes,13,rep,name=databases,proto3" json:"databases,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -203,6 +207,20 @@ func (x *Manifest) GetDatabaseTtl() string {
 func (x *Manifest) GetWrittenMs() map[int64]int64 {
 	if x != nil {
 		return x.WrittenMs
+	}
+	return nil
+}
+
+func (x *Manifest) GetGlobal() []byte {
+	if x != nil {
+		return x.Global
+	}
+	return nil
+}
+
+func (x *Manifest) GetDatabases() []string {
+	if x != nil {
+		return x.Databases
 	}
 	return nil
 }
@@ -716,7 +734,7 @@ var File_bepb_backup_proto protoreflect.FileDescriptor
 
 const file_bepb_backup_proto_rawDesc = "" +
 	"\n" +
-	"\x11bepb/backup.proto\x12\fdorisgo.bepb\"\x95\x05\n" +
+	"\x11bepb/backup.proto\x12\fdorisgo.bepb\"\xcb\x05\n" +
 	"\bManifest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12#\n" +
 	"\rfeature_level\x18\x02 \x01(\rR\ffeatureLevel\x12\x1a\n" +
@@ -730,7 +748,9 @@ const file_bepb_backup_proto_rawDesc = "" +
 	"\fdatabase_ttl\x18\n" +
 	" \x01(\tR\vdatabaseTtl\x12D\n" +
 	"\n" +
-	"written_ms\x18\v \x03(\v2%.dorisgo.bepb.Manifest.WrittenMsEntryR\twrittenMs\x1a;\n" +
+	"written_ms\x18\v \x03(\v2%.dorisgo.bepb.Manifest.WrittenMsEntryR\twrittenMs\x12\x16\n" +
+	"\x06global\x18\f \x01(\fR\x06global\x12\x1c\n" +
+	"\tdatabases\x18\r \x03(\tR\tdatabases\x1a;\n" +
 	"\rVersionsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\x03R\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a<\n" +

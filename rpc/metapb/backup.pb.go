@@ -495,6 +495,66 @@ func (x *StageRestore) GetIds() int64 {
 	return 0
 }
 
+type RestoreGlobal struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Snapshot      string                 `protobuf:"bytes,1,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	Saved         []byte                 `protobuf:"bytes,2,opt,name=saved,proto3" json:"saved,omitempty"`
+	Hold          bool                   `protobuf:"varint,3,opt,name=hold,proto3" json:"hold,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoreGlobal) Reset() {
+	*x = RestoreGlobal{}
+	mi := &file_metapb_backup_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreGlobal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreGlobal) ProtoMessage() {}
+
+func (x *RestoreGlobal) ProtoReflect() protoreflect.Message {
+	mi := &file_metapb_backup_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreGlobal.ProtoReflect.Descriptor instead.
+func (*RestoreGlobal) Descriptor() ([]byte, []int) {
+	return file_metapb_backup_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *RestoreGlobal) GetSnapshot() string {
+	if x != nil {
+		return x.Snapshot
+	}
+	return ""
+}
+
+func (x *RestoreGlobal) GetSaved() []byte {
+	if x != nil {
+		return x.Saved
+	}
+	return nil
+}
+
+func (x *RestoreGlobal) GetHold() bool {
+	if x != nil {
+		return x.Hold
+	}
+	return false
+}
+
 type CommitRestore struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	JobId   int64                  `protobuf:"varint,1,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
@@ -515,7 +575,7 @@ type CommitRestore struct {
 
 func (x *CommitRestore) Reset() {
 	*x = CommitRestore{}
-	mi := &file_metapb_backup_proto_msgTypes[6]
+	mi := &file_metapb_backup_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -527,7 +587,7 @@ func (x *CommitRestore) String() string {
 func (*CommitRestore) ProtoMessage() {}
 
 func (x *CommitRestore) ProtoReflect() protoreflect.Message {
-	mi := &file_metapb_backup_proto_msgTypes[6]
+	mi := &file_metapb_backup_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -540,7 +600,7 @@ func (x *CommitRestore) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRestore.ProtoReflect.Descriptor instead.
 func (*CommitRestore) Descriptor() ([]byte, []int) {
-	return file_metapb_backup_proto_rawDescGZIP(), []int{6}
+	return file_metapb_backup_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CommitRestore) GetJobId() int64 {
@@ -661,7 +721,11 @@ const file_metapb_backup_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\tR\x05error\"7\n" +
 	"\fStageRestore\x12\x15\n" +
 	"\x06job_id\x18\x01 \x01(\x03R\x05jobId\x12\x10\n" +
-	"\x03ids\x18\x02 \x01(\x03R\x03ids\"\xff\x05\n" +
+	"\x03ids\x18\x02 \x01(\x03R\x03ids\"U\n" +
+	"\rRestoreGlobal\x12\x1a\n" +
+	"\bsnapshot\x18\x01 \x01(\tR\bsnapshot\x12\x14\n" +
+	"\x05saved\x18\x02 \x01(\fR\x05saved\x12\x12\n" +
+	"\x04hold\x18\x03 \x01(\bR\x04hold\"\xff\x05\n" +
 	"\rCommitRestore\x12\x15\n" +
 	"\x06job_id\x18\x01 \x01(\x03R\x05jobId\x12\x19\n" +
 	"\bfirst_id\x18\x02 \x01(\x03R\afirstId\x12-\n" +
@@ -699,7 +763,7 @@ func file_metapb_backup_proto_rawDescGZIP() []byte {
 	return file_metapb_backup_proto_rawDescData
 }
 
-var file_metapb_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_metapb_backup_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_metapb_backup_proto_goTypes = []any{
 	(*Repository)(nil),     // 0: dorisgo.metapb.Repository
 	(*BackupJob)(nil),      // 1: dorisgo.metapb.BackupJob
@@ -707,24 +771,25 @@ var file_metapb_backup_proto_goTypes = []any{
 	(*DropRepository)(nil), // 3: dorisgo.metapb.DropRepository
 	(*EndBackupJob)(nil),   // 4: dorisgo.metapb.EndBackupJob
 	(*StageRestore)(nil),   // 5: dorisgo.metapb.StageRestore
-	(*CommitRestore)(nil),  // 6: dorisgo.metapb.CommitRestore
-	nil,                    // 7: dorisgo.metapb.Repository.PropertiesEntry
-	nil,                    // 8: dorisgo.metapb.CommitRestore.VersionsEntry
-	nil,                    // 9: dorisgo.metapb.CommitRestore.ForgottenEntry
-	nil,                    // 10: dorisgo.metapb.CommitRestore.BootEpochsEntry
-	nil,                    // 11: dorisgo.metapb.CommitRestore.WrittenMsEntry
-	(*Table)(nil),          // 12: dorisgo.metapb.Table
-	(*RoutineLoad)(nil),    // 13: dorisgo.metapb.RoutineLoad
+	(*RestoreGlobal)(nil),  // 6: dorisgo.metapb.RestoreGlobal
+	(*CommitRestore)(nil),  // 7: dorisgo.metapb.CommitRestore
+	nil,                    // 8: dorisgo.metapb.Repository.PropertiesEntry
+	nil,                    // 9: dorisgo.metapb.CommitRestore.VersionsEntry
+	nil,                    // 10: dorisgo.metapb.CommitRestore.ForgottenEntry
+	nil,                    // 11: dorisgo.metapb.CommitRestore.BootEpochsEntry
+	nil,                    // 12: dorisgo.metapb.CommitRestore.WrittenMsEntry
+	(*Table)(nil),          // 13: dorisgo.metapb.Table
+	(*RoutineLoad)(nil),    // 14: dorisgo.metapb.RoutineLoad
 }
 var file_metapb_backup_proto_depIdxs = []int32{
-	7,  // 0: dorisgo.metapb.Repository.properties:type_name -> dorisgo.metapb.Repository.PropertiesEntry
+	8,  // 0: dorisgo.metapb.Repository.properties:type_name -> dorisgo.metapb.Repository.PropertiesEntry
 	2,  // 1: dorisgo.metapb.BackupJob.tables:type_name -> dorisgo.metapb.BackupTable
-	12, // 2: dorisgo.metapb.CommitRestore.tables:type_name -> dorisgo.metapb.Table
-	8,  // 3: dorisgo.metapb.CommitRestore.versions:type_name -> dorisgo.metapb.CommitRestore.VersionsEntry
-	9,  // 4: dorisgo.metapb.CommitRestore.forgotten:type_name -> dorisgo.metapb.CommitRestore.ForgottenEntry
-	10, // 5: dorisgo.metapb.CommitRestore.boot_epochs:type_name -> dorisgo.metapb.CommitRestore.BootEpochsEntry
-	13, // 6: dorisgo.metapb.CommitRestore.routine_loads:type_name -> dorisgo.metapb.RoutineLoad
-	11, // 7: dorisgo.metapb.CommitRestore.written_ms:type_name -> dorisgo.metapb.CommitRestore.WrittenMsEntry
+	13, // 2: dorisgo.metapb.CommitRestore.tables:type_name -> dorisgo.metapb.Table
+	9,  // 3: dorisgo.metapb.CommitRestore.versions:type_name -> dorisgo.metapb.CommitRestore.VersionsEntry
+	10, // 4: dorisgo.metapb.CommitRestore.forgotten:type_name -> dorisgo.metapb.CommitRestore.ForgottenEntry
+	11, // 5: dorisgo.metapb.CommitRestore.boot_epochs:type_name -> dorisgo.metapb.CommitRestore.BootEpochsEntry
+	14, // 6: dorisgo.metapb.CommitRestore.routine_loads:type_name -> dorisgo.metapb.RoutineLoad
+	12, // 7: dorisgo.metapb.CommitRestore.written_ms:type_name -> dorisgo.metapb.CommitRestore.WrittenMsEntry
 	8,  // [8:8] is the sub-list for method output_type
 	8,  // [8:8] is the sub-list for method input_type
 	8,  // [8:8] is the sub-list for extension type_name
@@ -745,7 +810,7 @@ func file_metapb_backup_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metapb_backup_proto_rawDesc), len(file_metapb_backup_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

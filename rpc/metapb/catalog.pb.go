@@ -3546,6 +3546,7 @@ type Account struct {
 	ExpiresMs       int64                  `protobuf:"varint,12,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
 	OldHashes       [][]byte               `protobuf:"bytes,13,rep,name=old_hashes,json=oldHashes,proto3" json:"old_hashes,omitempty"`
 	EndedLogins     []int64                `protobuf:"varint,14,rep,packed,name=ended_logins,json=endedLogins,proto3" json:"ended_logins,omitempty"`
+	Held            bool                   `protobuf:"varint,15,opt,name=held,proto3" json:"held,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -3676,6 +3677,13 @@ func (x *Account) GetEndedLogins() []int64 {
 		return x.EndedLogins
 	}
 	return nil
+}
+
+func (x *Account) GetHeld() bool {
+	if x != nil {
+		return x.Held
+	}
+	return false
 }
 
 type Role struct {
@@ -4152,7 +4160,7 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"\tgrants_on\x18\x05 \x03(\v2\x15.dorisgo.metapb.GrantR\bgrantsOn\x12\x14\n" +
 	"\x05roles\x18\x06 \x03(\tR\x05roles\x12%\n" +
 	"\x0epassword_index\x18\a \x01(\x04R\rpasswordIndex\x121\n" +
-	"\aaccount\x18\b \x01(\v2\x17.dorisgo.metapb.AccountR\aaccount\"\xd5\x03\n" +
+	"\aaccount\x18\b \x01(\v2\x17.dorisgo.metapb.AccountR\aaccount\"\xe9\x03\n" +
 	"\aAccount\x12\x18\n" +
 	"\acomment\x18\x01 \x01(\tR\acomment\x12'\n" +
 	"\x0fmax_connections\x18\x02 \x01(\x03R\x0emaxConnections\x12#\n" +
@@ -4172,7 +4180,8 @@ const file_metapb_catalog_proto_rawDesc = "" +
 	"expires_ms\x18\f \x01(\x03R\texpiresMs\x12\x1d\n" +
 	"\n" +
 	"old_hashes\x18\r \x03(\fR\toldHashes\x12!\n" +
-	"\fended_logins\x18\x0e \x03(\x03R\vendedLogins\"I\n" +
+	"\fended_logins\x18\x0e \x03(\x03R\vendedLogins\x12\x12\n" +
+	"\x04held\x18\x0f \x01(\bR\x04held\"I\n" +
 	"\x04Role\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12-\n" +
 	"\x06grants\x18\x02 \x03(\v2\x15.dorisgo.metapb.GrantR\x06grants\"M\n" +

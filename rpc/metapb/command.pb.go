@@ -112,6 +112,7 @@ type Command struct {
 	//	*Command_EndBackupJob
 	//	*Command_StageRestore
 	//	*Command_CommitRestore
+	//	*Command_RestoreGlobal
 	//	*Command_PutRoutineLoad
 	//	*Command_SetRoutineState
 	//	*Command_ClaimNames
@@ -886,6 +887,15 @@ func (x *Command) GetCommitRestore() *CommitRestore {
 	return nil
 }
 
+func (x *Command) GetRestoreGlobal() *RestoreGlobal {
+	if x != nil {
+		if x, ok := x.Body.(*Command_RestoreGlobal); ok {
+			return x.RestoreGlobal
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetPutRoutineLoad() *PutRoutineLoad {
 	if x != nil {
 		if x, ok := x.Body.(*Command_PutRoutineLoad); ok {
@@ -1388,6 +1398,10 @@ type Command_CommitRestore struct {
 	CommitRestore *CommitRestore `protobuf:"bytes,115,opt,name=commit_restore,json=commitRestore,proto3,oneof"`
 }
 
+type Command_RestoreGlobal struct {
+	RestoreGlobal *RestoreGlobal `protobuf:"bytes,116,opt,name=restore_global,json=restoreGlobal,proto3,oneof"`
+}
+
 type Command_PutRoutineLoad struct {
 	PutRoutineLoad *PutRoutineLoad `protobuf:"bytes,190,opt,name=put_routine_load,json=putRoutineLoad,proto3,oneof"`
 }
@@ -1625,6 +1639,8 @@ func (*Command_EndBackupJob) isCommand_Body() {}
 func (*Command_StageRestore) isCommand_Body() {}
 
 func (*Command_CommitRestore) isCommand_Body() {}
+
+func (*Command_RestoreGlobal) isCommand_Body() {}
 
 func (*Command_PutRoutineLoad) isCommand_Body() {}
 
@@ -7463,7 +7479,7 @@ var File_metapb_command_proto protoreflect.FileDescriptor
 
 const file_metapb_command_proto_rawDesc = "" +
 	"\n" +
-	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\x806\n" +
+	"\x14metapb/command.proto\x12\x0edorisgo.metapb\x1a\x13metapb/backup.proto\x1a\x14metapb/catalog.proto\x1a\x11metapb/cold.proto\x1a\x14metapb/routine.proto\x1a\x10metapb/txn.proto\"\xc86\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1d\n" +
 	"\n" +
@@ -7560,7 +7576,8 @@ const file_metapb_command_proto_rawDesc = "" +
 	"\x10begin_backup_job\x18p \x01(\v2\x19.dorisgo.metapb.BackupJobH\x00R\x0ebeginBackupJob\x12D\n" +
 	"\x0eend_backup_job\x18q \x01(\v2\x1c.dorisgo.metapb.EndBackupJobH\x00R\fendBackupJob\x12C\n" +
 	"\rstage_restore\x18r \x01(\v2\x1c.dorisgo.metapb.StageRestoreH\x00R\fstageRestore\x12F\n" +
-	"\x0ecommit_restore\x18s \x01(\v2\x1d.dorisgo.metapb.CommitRestoreH\x00R\rcommitRestore\x12K\n" +
+	"\x0ecommit_restore\x18s \x01(\v2\x1d.dorisgo.metapb.CommitRestoreH\x00R\rcommitRestore\x12F\n" +
+	"\x0erestore_global\x18t \x01(\v2\x1d.dorisgo.metapb.RestoreGlobalH\x00R\rrestoreGlobal\x12K\n" +
 	"\x10put_routine_load\x18\xbe\x01 \x01(\v2\x1e.dorisgo.metapb.PutRoutineLoadH\x00R\x0eputRoutineLoad\x12N\n" +
 	"\x11set_routine_state\x18\xbf\x01 \x01(\v2\x1f.dorisgo.metapb.SetRoutineStateH\x00R\x0fsetRoutineState\x12>\n" +
 	"\vclaim_names\x18\xc8\x01 \x01(\v2\x1a.dorisgo.metapb.ClaimNamesH\x00R\n" +
@@ -8191,39 +8208,40 @@ var file_metapb_command_proto_goTypes = []any{
 	(*EndBackupJob)(nil),        // 95: dorisgo.metapb.EndBackupJob
 	(*StageRestore)(nil),        // 96: dorisgo.metapb.StageRestore
 	(*CommitRestore)(nil),       // 97: dorisgo.metapb.CommitRestore
-	(*PutRoutineLoad)(nil),      // 98: dorisgo.metapb.PutRoutineLoad
-	(*SetRoutineState)(nil),     // 99: dorisgo.metapb.SetRoutineState
-	(*PutResource)(nil),         // 100: dorisgo.metapb.PutResource
-	(*DropResource)(nil),        // 101: dorisgo.metapb.DropResource
-	(*PutStoragePolicy)(nil),    // 102: dorisgo.metapb.PutStoragePolicy
-	(*DropStoragePolicy)(nil),   // 103: dorisgo.metapb.DropStoragePolicy
-	(*SetDatabasePolicy)(nil),   // 104: dorisgo.metapb.SetDatabasePolicy
-	(*MarkErased)(nil),          // 105: dorisgo.metapb.MarkErased
-	(*SetPartitionPolicy)(nil),  // 106: dorisgo.metapb.SetPartitionPolicy
-	(*ForgetErased)(nil),        // 107: dorisgo.metapb.ForgetErased
-	(*RenewFolderToken)(nil),    // 108: dorisgo.metapb.RenewFolderToken
-	(*MarkFolderShared)(nil),    // 109: dorisgo.metapb.MarkFolderShared
-	(*ClaimFolder)(nil),         // 110: dorisgo.metapb.ClaimFolder
-	(*SetDirectory)(nil),        // 111: dorisgo.metapb.SetDirectory
-	(*Table)(nil),               // 112: dorisgo.metapb.Table
-	(*History)(nil),             // 113: dorisgo.metapb.History
-	(*Partition)(nil),           // 114: dorisgo.metapb.Partition
-	(*Properties)(nil),          // 115: dorisgo.metapb.Properties
-	(*Reading)(nil),             // 116: dorisgo.metapb.Reading
-	(*Claim)(nil),               // 117: dorisgo.metapb.Claim
-	(*Index)(nil),               // 118: dorisgo.metapb.Index
-	(*User)(nil),                // 119: dorisgo.metapb.User
-	(*BackendDir)(nil),          // 120: dorisgo.metapb.BackendDir
-	(*Site)(nil),                // 121: dorisgo.metapb.Site
-	(*Tag)(nil),                 // 122: dorisgo.metapb.Tag
-	(*Frontend)(nil),            // 123: dorisgo.metapb.Frontend
-	(*Owner)(nil),               // 124: dorisgo.metapb.Owner
-	(*GroupRecord)(nil),         // 125: dorisgo.metapb.GroupRecord
-	(*Use)(nil),                 // 126: dorisgo.metapb.Use
-	(*PartitionCommit)(nil),     // 127: dorisgo.metapb.PartitionCommit
-	(*Base)(nil),                // 128: dorisgo.metapb.Base
-	(*Progress)(nil),            // 129: dorisgo.metapb.Progress
-	(*Txn)(nil),                 // 130: dorisgo.metapb.Txn
+	(*RestoreGlobal)(nil),       // 98: dorisgo.metapb.RestoreGlobal
+	(*PutRoutineLoad)(nil),      // 99: dorisgo.metapb.PutRoutineLoad
+	(*SetRoutineState)(nil),     // 100: dorisgo.metapb.SetRoutineState
+	(*PutResource)(nil),         // 101: dorisgo.metapb.PutResource
+	(*DropResource)(nil),        // 102: dorisgo.metapb.DropResource
+	(*PutStoragePolicy)(nil),    // 103: dorisgo.metapb.PutStoragePolicy
+	(*DropStoragePolicy)(nil),   // 104: dorisgo.metapb.DropStoragePolicy
+	(*SetDatabasePolicy)(nil),   // 105: dorisgo.metapb.SetDatabasePolicy
+	(*MarkErased)(nil),          // 106: dorisgo.metapb.MarkErased
+	(*SetPartitionPolicy)(nil),  // 107: dorisgo.metapb.SetPartitionPolicy
+	(*ForgetErased)(nil),        // 108: dorisgo.metapb.ForgetErased
+	(*RenewFolderToken)(nil),    // 109: dorisgo.metapb.RenewFolderToken
+	(*MarkFolderShared)(nil),    // 110: dorisgo.metapb.MarkFolderShared
+	(*ClaimFolder)(nil),         // 111: dorisgo.metapb.ClaimFolder
+	(*SetDirectory)(nil),        // 112: dorisgo.metapb.SetDirectory
+	(*Table)(nil),               // 113: dorisgo.metapb.Table
+	(*History)(nil),             // 114: dorisgo.metapb.History
+	(*Partition)(nil),           // 115: dorisgo.metapb.Partition
+	(*Properties)(nil),          // 116: dorisgo.metapb.Properties
+	(*Reading)(nil),             // 117: dorisgo.metapb.Reading
+	(*Claim)(nil),               // 118: dorisgo.metapb.Claim
+	(*Index)(nil),               // 119: dorisgo.metapb.Index
+	(*User)(nil),                // 120: dorisgo.metapb.User
+	(*BackendDir)(nil),          // 121: dorisgo.metapb.BackendDir
+	(*Site)(nil),                // 122: dorisgo.metapb.Site
+	(*Tag)(nil),                 // 123: dorisgo.metapb.Tag
+	(*Frontend)(nil),            // 124: dorisgo.metapb.Frontend
+	(*Owner)(nil),               // 125: dorisgo.metapb.Owner
+	(*GroupRecord)(nil),         // 126: dorisgo.metapb.GroupRecord
+	(*Use)(nil),                 // 127: dorisgo.metapb.Use
+	(*PartitionCommit)(nil),     // 128: dorisgo.metapb.PartitionCommit
+	(*Base)(nil),                // 129: dorisgo.metapb.Base
+	(*Progress)(nil),            // 130: dorisgo.metapb.Progress
+	(*Txn)(nil),                 // 131: dorisgo.metapb.Txn
 }
 var file_metapb_command_proto_depIdxs = []int32{
 	1,   // 0: dorisgo.metapb.Command.request:type_name -> dorisgo.metapb.Request
@@ -8302,71 +8320,72 @@ var file_metapb_command_proto_depIdxs = []int32{
 	95,  // 73: dorisgo.metapb.Command.end_backup_job:type_name -> dorisgo.metapb.EndBackupJob
 	96,  // 74: dorisgo.metapb.Command.stage_restore:type_name -> dorisgo.metapb.StageRestore
 	97,  // 75: dorisgo.metapb.Command.commit_restore:type_name -> dorisgo.metapb.CommitRestore
-	98,  // 76: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
-	99,  // 77: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
-	35,  // 78: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
-	56,  // 79: dorisgo.metapb.Command.set_site:type_name -> dorisgo.metapb.SetSite
-	33,  // 80: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
-	34,  // 81: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
-	5,   // 82: dorisgo.metapb.Command.set_quota:type_name -> dorisgo.metapb.SetQuota
-	6,   // 83: dorisgo.metapb.Command.mark_full:type_name -> dorisgo.metapb.MarkFull
-	7,   // 84: dorisgo.metapb.Command.mark_held_back:type_name -> dorisgo.metapb.MarkHeldBack
-	8,   // 85: dorisgo.metapb.Command.record_sizes:type_name -> dorisgo.metapb.RecordSizes
-	100, // 86: dorisgo.metapb.Command.put_resource:type_name -> dorisgo.metapb.PutResource
-	101, // 87: dorisgo.metapb.Command.drop_resource:type_name -> dorisgo.metapb.DropResource
-	102, // 88: dorisgo.metapb.Command.put_storage_policy:type_name -> dorisgo.metapb.PutStoragePolicy
-	103, // 89: dorisgo.metapb.Command.drop_storage_policy:type_name -> dorisgo.metapb.DropStoragePolicy
-	104, // 90: dorisgo.metapb.Command.set_database_policy:type_name -> dorisgo.metapb.SetDatabasePolicy
-	105, // 91: dorisgo.metapb.Command.mark_erased:type_name -> dorisgo.metapb.MarkErased
-	106, // 92: dorisgo.metapb.Command.set_partition_policy:type_name -> dorisgo.metapb.SetPartitionPolicy
-	107, // 93: dorisgo.metapb.Command.forget_erased:type_name -> dorisgo.metapb.ForgetErased
-	108, // 94: dorisgo.metapb.Command.renew_folder_token:type_name -> dorisgo.metapb.RenewFolderToken
-	109, // 95: dorisgo.metapb.Command.mark_folder_shared:type_name -> dorisgo.metapb.MarkFolderShared
-	110, // 96: dorisgo.metapb.Command.claim_folder:type_name -> dorisgo.metapb.ClaimFolder
-	111, // 97: dorisgo.metapb.Command.set_directory:type_name -> dorisgo.metapb.SetDirectory
-	88,  // 98: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
-	89,  // 99: dorisgo.metapb.RecordSizes.counted:type_name -> dorisgo.metapb.RecordSizes.CountedEntry
-	90,  // 100: dorisgo.metapb.RecordSizes.refilled:type_name -> dorisgo.metapb.RecordSizes.RefilledEntry
-	112, // 101: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
-	112, // 102: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
-	113, // 103: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
-	91,  // 104: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
-	114, // 105: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
-	115, // 106: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
-	112, // 107: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
-	114, // 108: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
-	114, // 109: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
-	116, // 110: dorisgo.metapb.StageOverwrite.read:type_name -> dorisgo.metapb.Reading
-	32,  // 111: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
-	117, // 112: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
-	118, // 113: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
-	39,  // 114: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
-	119, // 115: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
-	47,  // 116: dorisgo.metapb.AlterUser.options:type_name -> dorisgo.metapb.UserOption
-	120, // 117: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
-	80,  // 118: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
-	121, // 119: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
-	122, // 120: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
-	123, // 121: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
-	63,  // 122: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
-	124, // 123: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
-	125, // 124: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
-	126, // 125: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
-	124, // 126: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
-	127, // 127: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
-	128, // 128: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
-	72,  // 129: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
-	129, // 130: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
-	71,  // 131: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
-	70,  // 132: dorisgo.metapb.CommitTxn.deletions:type_name -> dorisgo.metapb.Deletion
-	124, // 133: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
-	80,  // 134: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
-	130, // 135: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
-	136, // [136:136] is the sub-list for method output_type
-	136, // [136:136] is the sub-list for method input_type
-	136, // [136:136] is the sub-list for extension type_name
-	136, // [136:136] is the sub-list for extension extendee
-	0,   // [0:136] is the sub-list for field type_name
+	98,  // 76: dorisgo.metapb.Command.restore_global:type_name -> dorisgo.metapb.RestoreGlobal
+	99,  // 77: dorisgo.metapb.Command.put_routine_load:type_name -> dorisgo.metapb.PutRoutineLoad
+	100, // 78: dorisgo.metapb.Command.set_routine_state:type_name -> dorisgo.metapb.SetRoutineState
+	35,  // 79: dorisgo.metapb.Command.claim_names:type_name -> dorisgo.metapb.ClaimNames
+	56,  // 80: dorisgo.metapb.Command.set_site:type_name -> dorisgo.metapb.SetSite
+	33,  // 81: dorisgo.metapb.Command.set_locks:type_name -> dorisgo.metapb.SetLocks
+	34,  // 82: dorisgo.metapb.Command.expire_locks:type_name -> dorisgo.metapb.ExpireLocks
+	5,   // 83: dorisgo.metapb.Command.set_quota:type_name -> dorisgo.metapb.SetQuota
+	6,   // 84: dorisgo.metapb.Command.mark_full:type_name -> dorisgo.metapb.MarkFull
+	7,   // 85: dorisgo.metapb.Command.mark_held_back:type_name -> dorisgo.metapb.MarkHeldBack
+	8,   // 86: dorisgo.metapb.Command.record_sizes:type_name -> dorisgo.metapb.RecordSizes
+	101, // 87: dorisgo.metapb.Command.put_resource:type_name -> dorisgo.metapb.PutResource
+	102, // 88: dorisgo.metapb.Command.drop_resource:type_name -> dorisgo.metapb.DropResource
+	103, // 89: dorisgo.metapb.Command.put_storage_policy:type_name -> dorisgo.metapb.PutStoragePolicy
+	104, // 90: dorisgo.metapb.Command.drop_storage_policy:type_name -> dorisgo.metapb.DropStoragePolicy
+	105, // 91: dorisgo.metapb.Command.set_database_policy:type_name -> dorisgo.metapb.SetDatabasePolicy
+	106, // 92: dorisgo.metapb.Command.mark_erased:type_name -> dorisgo.metapb.MarkErased
+	107, // 93: dorisgo.metapb.Command.set_partition_policy:type_name -> dorisgo.metapb.SetPartitionPolicy
+	108, // 94: dorisgo.metapb.Command.forget_erased:type_name -> dorisgo.metapb.ForgetErased
+	109, // 95: dorisgo.metapb.Command.renew_folder_token:type_name -> dorisgo.metapb.RenewFolderToken
+	110, // 96: dorisgo.metapb.Command.mark_folder_shared:type_name -> dorisgo.metapb.MarkFolderShared
+	111, // 97: dorisgo.metapb.Command.claim_folder:type_name -> dorisgo.metapb.ClaimFolder
+	112, // 98: dorisgo.metapb.Command.set_directory:type_name -> dorisgo.metapb.SetDirectory
+	88,  // 99: dorisgo.metapb.InitCluster.config:type_name -> dorisgo.metapb.InitCluster.ConfigEntry
+	89,  // 100: dorisgo.metapb.RecordSizes.counted:type_name -> dorisgo.metapb.RecordSizes.CountedEntry
+	90,  // 101: dorisgo.metapb.RecordSizes.refilled:type_name -> dorisgo.metapb.RecordSizes.RefilledEntry
+	113, // 102: dorisgo.metapb.CreateTable.table:type_name -> dorisgo.metapb.Table
+	113, // 103: dorisgo.metapb.PutView.view:type_name -> dorisgo.metapb.Table
+	114, // 104: dorisgo.metapb.SetHistory.history:type_name -> dorisgo.metapb.History
+	91,  // 105: dorisgo.metapb.CommitHistory.versions:type_name -> dorisgo.metapb.CommitHistory.VersionsEntry
+	115, // 106: dorisgo.metapb.AddPartitions.partitions:type_name -> dorisgo.metapb.Partition
+	116, // 107: dorisgo.metapb.AlterTableProps.props:type_name -> dorisgo.metapb.Properties
+	113, // 108: dorisgo.metapb.AlterTable.table:type_name -> dorisgo.metapb.Table
+	115, // 109: dorisgo.metapb.AdvanceRewrite.shadow:type_name -> dorisgo.metapb.Partition
+	115, // 110: dorisgo.metapb.AddTemporary.partitions:type_name -> dorisgo.metapb.Partition
+	117, // 111: dorisgo.metapb.StageOverwrite.read:type_name -> dorisgo.metapb.Reading
+	32,  // 112: dorisgo.metapb.SetLocks.add:type_name -> dorisgo.metapb.LockRequest
+	118, // 113: dorisgo.metapb.ClaimNames.columns:type_name -> dorisgo.metapb.Claim
+	119, // 114: dorisgo.metapb.BuildIndex.index:type_name -> dorisgo.metapb.Index
+	39,  // 115: dorisgo.metapb.RenameTables.renames:type_name -> dorisgo.metapb.Rename
+	120, // 116: dorisgo.metapb.CreateUser.user:type_name -> dorisgo.metapb.User
+	47,  // 117: dorisgo.metapb.AlterUser.options:type_name -> dorisgo.metapb.UserOption
+	121, // 118: dorisgo.metapb.RegisterBackend.dirs:type_name -> dorisgo.metapb.BackendDir
+	80,  // 119: dorisgo.metapb.RegisterBackend.durable:type_name -> dorisgo.metapb.DurableVersion
+	122, // 120: dorisgo.metapb.SetSite.site:type_name -> dorisgo.metapb.Site
+	123, // 121: dorisgo.metapb.ModifyBackend.tags:type_name -> dorisgo.metapb.Tag
+	124, // 122: dorisgo.metapb.RegisterFrontend.frontend:type_name -> dorisgo.metapb.Frontend
+	63,  // 123: dorisgo.metapb.SettlePartition.whole:type_name -> dorisgo.metapb.WholeTablet
+	125, // 124: dorisgo.metapb.BeginTxn.owner:type_name -> dorisgo.metapb.Owner
+	126, // 125: dorisgo.metapb.BeginTxn.group:type_name -> dorisgo.metapb.GroupRecord
+	127, // 126: dorisgo.metapb.BeginTxn.uses:type_name -> dorisgo.metapb.Use
+	125, // 127: dorisgo.metapb.CommitTxn.owner:type_name -> dorisgo.metapb.Owner
+	128, // 128: dorisgo.metapb.CommitTxn.partitions:type_name -> dorisgo.metapb.PartitionCommit
+	129, // 129: dorisgo.metapb.CommitTxn.bases:type_name -> dorisgo.metapb.Base
+	72,  // 130: dorisgo.metapb.CommitTxn.name:type_name -> dorisgo.metapb.Naming
+	130, // 131: dorisgo.metapb.CommitTxn.progress:type_name -> dorisgo.metapb.Progress
+	71,  // 132: dorisgo.metapb.CommitTxn.draft:type_name -> dorisgo.metapb.Draft
+	70,  // 133: dorisgo.metapb.CommitTxn.deletions:type_name -> dorisgo.metapb.Deletion
+	125, // 134: dorisgo.metapb.AbortTxn.owner:type_name -> dorisgo.metapb.Owner
+	80,  // 135: dorisgo.metapb.ReportDurable.versions:type_name -> dorisgo.metapb.DurableVersion
+	131, // 136: dorisgo.metapb.Result.txn:type_name -> dorisgo.metapb.Txn
+	137, // [137:137] is the sub-list for method output_type
+	137, // [137:137] is the sub-list for method input_type
+	137, // [137:137] is the sub-list for extension type_name
+	137, // [137:137] is the sub-list for extension extendee
+	0,   // [0:137] is the sub-list for field type_name
 }
 
 func init() { file_metapb_command_proto_init() }
@@ -8455,6 +8474,7 @@ func file_metapb_command_proto_init() {
 		(*Command_EndBackupJob)(nil),
 		(*Command_StageRestore)(nil),
 		(*Command_CommitRestore)(nil),
+		(*Command_RestoreGlobal)(nil),
 		(*Command_PutRoutineLoad)(nil),
 		(*Command_SetRoutineState)(nil),
 		(*Command_ClaimNames)(nil),

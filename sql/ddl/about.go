@@ -73,6 +73,8 @@ func About(s Statement) (kind string, on TableName) {
 		return "CANCEL LOAD", TableName{DB: s.DB}
 	case *Backup:
 		return backupKind(s.Job.Restore), TableName{DB: s.Job.DB}
+	case *GlobalBackup:
+		return backupKind(s.Restore) + " GLOBAL", TableName{}
 	case *CancelBackup:
 		return backupKind(s.Restore), TableName{DB: s.DB}
 	case *PutRoutineLoad:

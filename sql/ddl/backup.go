@@ -29,6 +29,13 @@ type Backup struct {
 	ReserveReplica bool
 }
 
+// GlobalBackup is BACKUP GLOBAL SNAPSHOT or RESTORE GLOBAL SNAPSHOT.
+type GlobalBackup struct {
+	Snapshot, Repository string
+	// Hold leaves a rebuild open for the restores of its databases.
+	Restore, Hold bool
+}
+
 // CancelBackup is CANCEL BACKUP or CANCEL RESTORE.
 type CancelBackup struct {
 	DB      string
@@ -108,6 +115,9 @@ func (p *parser) cancelBackup() Statement {
 
 // backup reads what follows BACKUP, whose direction is TO, or RESTORE.
 func (p *parser) backup(direction string) Statement {
+	if p.accept("GLOBAL") {
+		return p.globalBackup(direction)
+	}
 	p.expect("SNAPSHOT")
 	name := p.table()
 	p.expect(direction)
@@ -122,6 +132,20 @@ func (p *parser) backup(direction string) Statement {
 	}
 	reserve := p.backupProperties(&j)
 	return &Backup{j, reserve}
+}
+
+func (p *parser) globalBackup(direction string) Statement {
+	p.expect("SNAPSHOT")
+	s := &GlobalBackup{Restore: direction == "FROM", Snapshot: p.checkBackupName(p.name())}
+	p.expect(direction)
+	s.Repository = p.name()
+	for _, kv := range p.distinctProperties() {
+		if !s.Restore || kv.Key != "hold" || kv.Value != "true" {
+			p.badProperty("%q = %q is not supported: a global snapshot is saved and restored whole", kv.Key, kv.Value)
+		}
+		s.Hold = true
+	}
+	return s
 }
 
 func (p *parser) backupTable(j *meta.BackupJob) meta.BackupTable {

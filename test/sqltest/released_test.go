@@ -40,6 +40,9 @@ var optional = map[string]string{
 	"dorisgo.bepb.LoadItem.first_auto_id": "no table has a fence below meta.FenceLevel",
 	"dorisgo.bepb.LoadItem.deletes":       "sent from meta.TxnDeleteLevel on",
 	"dorisgo.bepb.Overwrite.read":         "sent from meta.OverwriteReadLevel on",
+	"dorisgo.bepb.Manifest.global":        "an older backend stores it as an unknown field",
+	"dorisgo.bepb.Manifest.databases":     "an older backend stores it as an unknown field",
+	"dorisgo.bepb.Backend.Cost":           "the cost of a query lacks the share of an older backend",
 	"regexp_replace":                      "the engine has its own, and no frontend at the floor sends a replacement that it refuses",
 	"valid_replacement":                   "only the macro regexp_replace called it",
 }

@@ -57,7 +57,7 @@ func TestABackupWithoutAcknowledgedRowsFails(t *testing.T) {
 	conn, err := client.Connect(t.Context(), []client.Address{address})
 	must(t, err)
 	defer conn.Close()
-	rotation := admin.Rotation{Repository: "r", Prefix: "p", Keep: 1, Timeout: time.Minute}
+	rotation := admin.Rotation{Repository: "r", Prefix: "p", Databases: []string{"d"}, Keep: 1, Timeout: time.Minute}
 	whole, err := rotation.Run(t.Context(), conn, io.Discard)
 	must(t, err)
 	time.Sleep(time.Second) // a snapshot is named after its second

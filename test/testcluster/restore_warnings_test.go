@@ -28,7 +28,8 @@ func TestARestoreSaysWhatItLeavesOut(t *testing.T) {
 		restore, warning string
 	}{
 		{[]string{today}, restore, ""},
-		{[]string{drop}, restore, "in table t, retention and dynamic partitions are switched off"},
+		{[]string{drop}, restore, `in table t, retention and dynamic partitions are switched off: set "ttl" = "30d" again`},
+		{[]string{drop}, restore, "the ttl 199y of materialized view v is switched off"},
 		{[]string{drop}, restore + ` PROPERTIES ("reserve_dynamic_partition_enable" = "true")`, ""},
 		{[]string{drop, create("note STRING"), view}, restore, history},
 		{[]string{today}, "RESTORE SNAPSHOT d.pending FROM r", history},
@@ -74,4 +75,24 @@ func TestARestoredPartitionCoolsByItsLastWrite(t *testing.T) {
 	w.run("DROP TABLE t FORCE", "DROP TABLE back FORCE", "DROP STORAGE POLICY week")
 	w.warns("RESTORE SNAPSHOT d.s FROM vault", "in table t, storage policy week is left out")
 	w.jobEnds("SHOW RESTORE FROM d", "[OK]")
+}
+
+func TestARebuildKeepsTheHistoryOfAView(t *testing.T) {
+	t.Parallel()
+	w := newRetentionWorld(t, 1, 0)
+	w.run("CREATE TABLE t (at DATE NOT NULL, dev INT) DUPLICATE KEY(at)"+byDay+`1 PROPERTIES ("ttl" = "30d")`,
+		`CREATE MATERIALIZED VIEW v PROPERTIES ("ttl" = "199y") AS SELECT at, count(*) AS total FROM t GROUP BY at`, "INSERT INTO t VALUES ('2020-01-01', 1)")
+	w.expire()
+	w.copyAll()
+	w.job("BACKUP SNAPSHOT d.long TO r")
+	w.run(`ALTER MATERIALIZED VIEW v SET ("ttl" = "1y")`)
+	w.job("BACKUP SNAPSHOT d.short TO r")
+	w.run("BACKUP GLOBAL SNAPSHOT g TO r", "DROP TABLE t FORCE", "RESTORE GLOBAL SNAPSHOT g FROM r PROPERTIES ('hold' = 'true')")
+	const statement = "ALTER MATERIALIZED VIEW `d`.`v` SET (\"ttl\" = \"1y\")"
+	for snapshot, warning := range map[string]string{"long": "", "short": statement} {
+		w.warns("RESTORE SNAPSHOT d."+snapshot+" FROM r", warning)
+		w.jobEnds("SHOW RESTORE FROM d", "[OK]")
+		w.want("SELECT total FROM v", "1")
+		w.run(statement, "DROP TABLE t FORCE")
+	}
 }

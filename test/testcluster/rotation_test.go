@@ -3,17 +3,14 @@ package testcluster
 import (
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	"dorisgo/client"
 	"dorisgo/client/admin"
 	"dorisgo/test/effort"
 )
@@ -25,12 +22,8 @@ func TestARotationWaitsForABusyRepository(t *testing.T) {
 	c, s := startForBackups(t, Options{Frontends: 1, Backends: 1}, dir)
 	created(s, "d", "k INT", "DISTRIBUTED BY HASH(k) BUCKETS 1")
 	s.exec("CREATE REPOSITORY r WITH LOCAL ON LOCATION 'file://" + dir + "/r'")
-	host, port, _ := net.SplitHostPort(c.FEs[0].MySQL)
-	address := client.Address{Host: host, User: "root"}
-	address.Port, _ = strconv.Atoi(port)
-	conn, err := client.Connect(t.Context(), []client.Address{address})
+	conn, err := logIn(t, c, "root", "")
 	must(t, err)
-	defer conn.Close()
 	rotation := admin.Rotation{Repository: "r", Prefix: "p", Keep: 1, Timeout: time.Hour}
 	first, err := rotation.Run(t.Context(), conn, io.Discard)
 	must(t, err)
