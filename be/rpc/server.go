@@ -35,6 +35,7 @@ type sendChunk = func(*bepb.QueryChunk) error
 type Executor interface {
 	Query(context.Context, *bepb.QueryRequest, sendChunk) error
 	Lookup(context.Context, *bepb.LookupRequest) (*bepb.LookupReply, error)
+	Cost(ctx context.Context, queryIDs []string) *bepb.QueryCost
 }
 
 // Files writes the results of queries to users' files, and opens backup repositories.
@@ -197,6 +198,11 @@ func (s *Server) Query(r *bepb.QueryRequest, stream bepb.Backend_QueryServer) er
 		return doriserr.ToStatus(s.Files.Export(stream.Context(), r, s.Exec.Query, stream.Send))
 	}
 	return doriserr.ToStatus(s.Exec.Query(stream.Context(), r, stream.Send))
+}
+
+// Cost implements bepb.BackendServer.
+func (s *Server) Cost(ctx context.Context, r *bepb.CostRequest) (*bepb.QueryCost, error) {
+	return s.Exec.Cost(ctx, r.QueryIds), nil
 }
 
 func (s *Server) store(ctx context.Context, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {

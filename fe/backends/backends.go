@@ -251,6 +251,11 @@ func (b *Backends) CopyTablet(ctx context.Context, be *meta.Backend, r *bepb.Cop
 	return err
 }
 
+// Cost asks a BE what some queries have cost it.
+func (b *Backends) Cost(ctx context.Context, be *meta.Backend, r *bepb.CostRequest) (*bepb.QueryCost, error) {
+	return call(ctx, b, be, bepb.BackendClient.Cost, r)
+}
+
 // Seal asks a BE to commit groups now.
 func (b *Backends) Seal(ctx context.Context, be *meta.Backend, r *bepb.SealRequest) error {
 	_, err := call(ctx, b, be, bepb.BackendClient.Seal, r)

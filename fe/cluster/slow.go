@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -63,14 +64,30 @@ func (l *SlowLog) dropOne() {
 	}
 }
 
-// Latest are those that a request asks for, the last to end first.
+// figures are what slow queries are ranked by.
+var figures = []func(*fepb.SlowQuery) int64{
+	(*fepb.SlowQuery).GetMs, (*fepb.SlowQuery).GetCpuMs, (*fepb.SlowQuery).GetPeakBytes, (*fepb.SlowQuery).GetScanBytes, (*fepb.SlowQuery).GetQueueMs,
+}
+
+// Latest are those that a request asks for, the last to end first, and then the costliest of the others.
 func (l *SlowLog) Latest(r *fepb.SlowQueriesRequest) (list []*fepb.SlowQuery) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, q := range slices.Backward(l.queries) {
-		if len(list) < int(r.Limit) && (r.User == "" || q.User == r.User) {
+		switch {
+		case r.User != "" && q.User != r.User:
+		case r.User != "" && q.Hidden:
+			list = append(list, &fepb.SlowQuery{
+				Id: q.Id, User: q.User, Host: q.Host, Db: q.Db, Statement: q.Statement, StartMs: q.StartMs, Ms: q.Ms, Rows: q.Rows, Error: q.Error, Frontend: q.Frontend,
+			})
+		default:
 			list = append(list, q)
 		}
 	}
-	return list
+	taken := min(len(list), int(r.Limit))
+	for _, figure := range figures {
+		slices.SortStableFunc(list[taken:], func(a, b *fepb.SlowQuery) int { return cmp.Compare(figure(b), figure(a)) })
+		taken = min(len(list), taken+int(r.Costliest))
+	}
+	return list[:taken]
 }

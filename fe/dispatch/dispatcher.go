@@ -23,6 +23,7 @@ type Backends interface {
 	Insert(ctx context.Context, be *meta.Backend) (bepb.Backend_InsertClient, error)
 	LoadData(ctx context.Context, be *meta.Backend) (bepb.Backend_LoadDataClient, error)
 	Query(ctx context.Context, be *meta.Backend, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error)
+	Cost(ctx context.Context, be *meta.Backend, r *bepb.CostRequest) (*bepb.QueryCost, error)
 	ScanLocally(ctx context.Context, be *meta.Backend, r *bepb.QueryRequest, take func(*block.Block) error) (local bool, err error)
 	Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupRequest) (*bepb.LookupReply, error)
 	Seal(ctx context.Context, be *meta.Backend, r *bepb.SealRequest) error

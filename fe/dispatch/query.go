@@ -26,6 +26,8 @@ type Query struct {
 	plan.Query
 	// ShortYear is set by Read if the query has read a date such as 03/09/24.
 	ShortYear string
+	// Visits, unless it is nil, learns where the query is sent.
+	Visits *Visits
 	// ran is the latest plan, profiles what its fragments reported.
 	ran      *plan.Plan
 	profiles []*bepb.FragmentProfile
@@ -64,13 +66,17 @@ func (d *Dispatcher) tryPlans(ctx context.Context, r *Query, run func(*plan.Plan
 	var f failover
 	tr := r.Statement
 	r.Avoid = &f.avoid
-	r.Run = func(p *plan.Plan) (*block.Block, []*bepb.FragmentProfile, error) { return d.fetch(ctx, p) }
+	r.Run = func(p *plan.Plan) (*block.Block, []*bepb.FragmentProfile, error) {
+		r.Visits.note(p.Coordinator.ID, p.Request)
+		return d.fetch(ctx, p)
+	}
 	for {
 		if err := d.Plan(r); err != nil {
 			return f.noPlan(err)
 		}
 		p := r.ran
 		p.Request.TellShortYear = !tr.QuotesHidden
+		r.Visits.note(p.Coordinator.ID, p.Request)
 		at, err := run(p)
 		if err == nil {
 			return nil

@@ -11,10 +11,12 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
 	"dorisgo/fe/cluster"
+	"dorisgo/fe/dispatch"
 	"dorisgo/fe/session"
 	"dorisgo/internal/audit"
 	slots "dorisgo/internal/share"
 	"dorisgo/meta"
+	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
 	"dorisgo/sql/function"
 	"dorisgo/sql/token"
@@ -38,6 +40,9 @@ type caller struct {
 	toldNoGroup []noGroup
 	// toldInterval is the same for load.IntervalWarning.
 	toldInterval bool
+	// visits are those of the current statement, and asked is its cost once that is known. audit clears both.
+	visits dispatch.Visits
+	asked  *bepb.QueryCost
 }
 
 func (s *Server) newCaller(name, host string) *caller {
@@ -103,6 +108,14 @@ func (cl *caller) warnShortYear(date string) {
 	}
 }
 
+// cost is that of the statement that has just ended, or nil if it has run no query on backends.
+func (cl *caller) cost() *bepb.QueryCost {
+	if cl.asked == nil {
+		cl.asked = cl.srv.Dispatch.Cost(&cl.visits)
+	}
+	return cl.asked
+}
+
 // noteSlow adds a statement that has just ended to the slow queries, if it took long.
 func (cl *caller) noteSlow(start time.Time, id [16]byte, sql []byte, rows int64, err error) {
 	took := time.Since(start)
@@ -110,9 +123,11 @@ func (cl *caller) noteSlow(start time.Time, id [16]byte, sql []byte, rows int64,
 		return
 	}
 	sql, err = (&AuditEntry{Statement: sql, Err: err, NoBackslash: cl.noBackslash, Unread: cl.unread}).WithoutSecrets(cluster.SlowTextBytes)
+	cost := cl.cost()
 	cl.srv.Cluster.Slow.Add(&fepb.SlowQuery{
 		Id: queryID(id), User: cl.vars.User, Host: cl.vars.RemoteHost, Db: cl.vars.DB, Frontend: cl.srv.Cluster.Host,
-		StartMs: start.UnixMilli(), Ms: took.Milliseconds(), Rows: rows,
+		StartMs: start.UnixMilli(), Ms: took.Milliseconds(), Rows: rows, Hidden: cl.visits.Hidden,
+		ScanRows: cost.GetRows(), ScanBytes: cost.GetBytes(), CpuMs: cost.GetCpuNs() / 1e6, PeakBytes: cost.GetPeakBytes(), QueueMs: cost.GetQueuedNs() / 1e6,
 	}, sql, err)
 }
 
@@ -122,6 +137,8 @@ func (cl *caller) audit(start time.Time, id [16]byte, sql []byte, rows int64, pr
 	if cl.srv.Audit != nil && (!prepared || cl.auditsPrepared()) {
 		cl.record(id, &AuditEntry{Time: start, Statement: sql, Rows: rows, Prepared: prepared, Err: err, Unread: cl.unread})
 	}
+	cl.visits = dispatch.Visits{}
+	cl.asked = nil
 }
 
 func (cl *caller) countQuery(start time.Time, sql []byte, err error) {
@@ -139,6 +156,7 @@ func (cl *caller) record(id [16]byte, e *AuditEntry) {
 	e.ConnID, e.RemoteHost = cl.vars.ConnID, cl.vars.RemoteHost
 	e.QueryID, e.Elapsed = queryID(id), time.Since(e.Time)
 	e.NoBackslash = cl.noBackslash
+	e.Cost = cl.cost()
 	audit.Record(cl.srv.Audit, e)
 }
 

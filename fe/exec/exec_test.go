@@ -104,6 +104,10 @@ func (w *world) Query(_ context.Context, be *meta.Backend, r *bepb.QueryRequest)
 	}
 	return nil, w.query
 }
+func (w *world) Cost(context.Context, *meta.Backend, *bepb.CostRequest) (*bepb.QueryCost, error) {
+	return nil, nil
+}
+
 func (w *world) Seal(context.Context, *meta.Backend, *bepb.SealRequest) error { return nil }
 
 func (w *world) Flush(context.Context, *meta.Backend, *bepb.FlushRequest) ([]string, error) {

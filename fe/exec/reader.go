@@ -105,7 +105,8 @@ func (rd *reader) withQueryNow(ctx context.Context, id [16]byte, tr *translate.T
 // newQuery returns the request to run a translation on backends.
 func (cl *caller) newQuery(ctx context.Context, id [16]byte, tr *translate.Translated) *dispatch.Query {
 	counts := sync.OnceValue(func() map[int64]int64 { return cl.srv.Dispatch.ReportedRows(ctx, tr) })
-	return &dispatch.Query{Query: plan.Query{
+	cl.visits.Hidden = cl.visits.Hidden || tr.Hidden
+	return &dispatch.Query{Visits: &cl.visits, Query: plan.Query{
 		ID: queryID(id), Statement: tr, User: cl.vars.User, GatherLimit: cl.vars.Int("query_gather_limit_bytes"),
 		Rows: func(table int64) int64 { return counts()[table] },
 	}}

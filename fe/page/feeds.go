@@ -9,6 +9,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/rpc/bepb"
+	"dorisgo/rpc/fepb"
 )
 
 // feed is something that the page keeps current.
@@ -110,9 +111,9 @@ func (v viewer) unlessSeesOthers() []string {
 }
 
 func pollSlow(ctx context.Context, v viewer) (any, error) {
-	const most = 50
 	v.user.NextStatement()
-	l := first(most, v.Show.SlowQueries(ctx, v.user, most))
+	all := v.Show.SlowQueries(ctx, v.user, &fepb.SlowQueriesRequest{Limit: 50, Costliest: 10})
+	l := first(len(all), all)
 	l.Warnings = append(v.unlessSeesOthers(), v.user.Warnings...)
 	return l, nil
 }

@@ -80,7 +80,8 @@ func init() {
 		{"schemata", "CATALOG_NAME:512 SCHEMA_NAME:32 DEFAULT_CHARACTER_SET_NAME:32 DEFAULT_COLLATION_NAME:32 SQL_PATH:512 DEFAULT_ENCRYPTION:3", (*schemaReader).schemata},
 		{"session_status", "VARIABLE_NAME VARIABLE_VALUE:1024", fromShow(ddl.ShowStatus, 0, 1)},
 		{"session_variables", "VARIABLE_NAME VARIABLE_VALUE:1024 DEFAULT_VALUE:1024 CHANGED:4", fromShow(ddl.ShowVariables, 0, 1, 2, 3)},
-		{"slow_queries", "START_TIME:datetime QUERY_TIME_MS:bigint USER HOST:261 DB RETURN_ROWS:bigint ERROR:text STMT:text QUERY_ID:256 FE:261", (*schemaReader).slowQueries},
+		{"slow_queries", "START_TIME:datetime QUERY_TIME_MS:bigint USER HOST:261 DB RETURN_ROWS:bigint ERROR:text STMT:text QUERY_ID:256 FE:261 " +
+			"SCAN_ROWS:bigint SCAN_BYTES:bigint CPU_TIME_MS:bigint PEAK_MEMORY_BYTES:bigint QUEUE_TIME_MS:bigint", (*schemaReader).slowQueries},
 		{"statistics", `TABLE_CATALOG:512 TABLE_SCHEMA TABLE_NAME NON_UNIQUE:bigint INDEX_SCHEMA INDEX_NAME SEQ_IN_INDEX:bigint COLUMN_NAME COLLATION:1
 			CARDINALITY:bigint SUB_PART:bigint PACKED:10 NULLABLE:3 INDEX_TYPE:16 COMMENT:16 INDEX_COMMENT:1024`, perTable((*schemaReader).statistics)},
 		{"table_constraints", "CONSTRAINT_CATALOG:512 CONSTRAINT_SCHEMA CONSTRAINT_NAME TABLE_SCHEMA TABLE_NAME CONSTRAINT_TYPE", perTable((*schemaReader).tableConstraints)},

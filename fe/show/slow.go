@@ -11,9 +11,8 @@ import (
 	"dorisgo/rpc/fepb"
 )
 
-// SlowQueries are up to limit of each frontend's slow statements that a user may see, the last to end first.
-func (s *Server) SlowQueries(ctx context.Context, user *access.User, limit int32) []*fepb.SlowQuery {
-	r := &fepb.SlowQueriesRequest{Limit: limit}
+// SlowQueries are the slow statements of each frontend that r asks for and a user may see, the last to end first.
+func (s *Server) SlowQueries(ctx context.Context, user *access.User, r *fepb.SlowQueriesRequest) []*fepb.SlowQuery {
 	if user.Check("SHOW PROCESSLIST OF OTHERS", meta.Scope{}) != nil {
 		r.User = user.Vars.User
 	}
@@ -27,12 +26,13 @@ func (s *Server) SlowQueries(ctx context.Context, user *access.User, limit int32
 }
 
 func (r *schemaReader) slowQueries() error {
-	for _, q := range r.s.SlowQueries(r.ctx, r.s.user, cluster.MaxSlowQueries) {
+	for _, q := range r.s.SlowQueries(r.ctx, r.s.user, &fepb.SlowQueriesRequest{Limit: cluster.MaxSlowQueries}) {
 		var failure cell
 		if q.Error != "" {
 			failure = q.Error
 		}
-		r.add(r.s.localTime(q.StartMs), itoa(q.Ms), q.User, q.Host, q.Db, itoa(q.Rows), failure, q.Statement, q.Id, q.Frontend)
+		r.add(r.s.localTime(q.StartMs), itoa(q.Ms), q.User, q.Host, q.Db, itoa(q.Rows), failure, q.Statement, q.Id, q.Frontend,
+			itoa(q.ScanRows), itoa(q.ScanBytes), itoa(q.CpuMs), itoa(q.PeakBytes), itoa(q.QueueMs))
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/rpc/bepb"
 )
 
 // file notes each write. While it is full, it takes only room more bytes. A write waits until stall is closed, if there is one, and then takes delay.
@@ -90,6 +91,9 @@ func TestLines(t *testing.T) {
 	for want, record := range map[string]func(*Log, *Events){
 		`msg=statement client=::1 user=zürich db="" state=OK time_ms=0 rows=1 query_id=q conn_id=7 prepared=false stmt="SELECT 1"`: func(l *Log, _ *Events) {
 			l.Statement(&Entry{RemoteHost: "::1", User: "zürich", Rows: 1, QueryID: "q", ConnID: 7, Statement: []byte("SELECT 1")})
+		},
+		`msg=statement client="" user="" db="" state=OK time_ms=0 rows=0 query_id="" conn_id=0 prepared=false stmt=q scan_rows=1 scan_bytes=2 cpu_time_ms=3 peak_memory_bytes=4 queue_time_ms=5`: func(l *Log, _ *Events) {
+			l.Statement(&Entry{Statement: []byte("q"), Cost: &bepb.QueryCost{Rows: 1, Bytes: 2, CpuNs: 3e6, PeakBytes: 4, QueuedNs: 5e6}})
 		},
 		`msg=statement client="" user="" db="" state=OK time_ms=0 rows=0 query_id="" conn_id=0 prepared=false stmt="/* app */ DROP TABLE t "`: func(l *Log, _ *Events) {
 			l.Statement(&Entry{Statement: []byte("/* app */ DROP/*" + strings.Repeat("x", maxText) + "*/TABLE" + strings.Repeat("\n", maxText) + "t #" + strings.Repeat("x", maxText))})

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/rpc/bepb"
 	"dorisgo/sql/token"
 )
 
@@ -27,6 +28,8 @@ type Entry struct {
 	Rows       int64
 	Prepared   bool
 	Err        error
+	// Cost is nil if no backend has run a query for it.
+	Cost *bepb.QueryCost
 	// NoBackslash says that the statement came in the SQL mode NO_BACKSLASH_ESCAPES.
 	NoBackslash bool
 	// Unread says that the statement was refused before it was parsed to its end.
@@ -68,8 +71,11 @@ func (e *Entry) unparsed() bool {
 func (l *Log) Statement(e *Entry) {
 	text, err := e.WithoutSecrets(maxText)
 	var more []any
+	if c := e.Cost; c != nil {
+		more = []any{"scan_rows", c.Rows, "scan_bytes", c.Bytes, "cpu_time_ms", c.CpuNs / 1e6, "peak_memory_bytes", c.PeakBytes, "queue_time_ms", c.QueuedNs / 1e6}
+	}
 	if outline := e.outline(); outline != "" {
-		more = []any{"outline", outline}
+		more = append(more, "outline", outline)
 	}
 	g := group{client: e.RemoteHost, db: e.DB, failed: err != nil}
 	l.add(source{kind: statement, user: e.User, kept: !isPartOfLoad(e.Statement)}, g, e.Rows, err, func() []any {

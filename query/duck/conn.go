@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync/atomic"
 	"time"
+	"unsafe"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
@@ -27,9 +28,15 @@ type conn struct {
 	rangeJoin bool
 	// feedErr is the first error of a feed, which the engine cannot carry.
 	feedErr atomic.Pointer[error]
+	// client is its ClientContext, and endMeter tells its Meter. Both are nil if it has none.
+	client   unsafe.Pointer
+	endMeter func()
 }
 
 func (c *conn) close() {
+	if c.endMeter != nil {
+		c.endMeter()
+	}
 	key := c.key()
 	mapping.Disconnect(&c.raw)
 	shortYears.Delete(key)
@@ -51,6 +58,9 @@ const interruptEvery = 20 * time.Millisecond
 func (c *conn) call(ctx context.Context, fn func() error) error {
 	if err := ended(ctx); err != nil {
 		return err
+	}
+	if c.client != nil {
+		defer measure(c.client)()
 	}
 	if c.in.spare {
 		defer raiseCap()()

@@ -3,6 +3,10 @@
 #include <utility>
 #include <vector>
 
+// These are in meter_linux.cc.
+extern "C" void duck_meter_begin(void *client);
+extern "C" int64_t duck_meter_end(void *client);
+
 // DuckDB checks for an interruption between operators, but a join stays in its own loop until it finds a match, which
 // can take hours. This file adds a check to three methods, one of which each such loop calls. The linker cannot wrap
 // calls within DuckDB's one object file, so these definitions replace DuckDB's: the linker takes the first that it meets.
@@ -71,9 +75,10 @@ static void checkInterrupt() {
 }
 
 // A TaskNotifier lives while a task runs. DuckDB's version calls OnTaskStart and OnTaskStop, which nothing overrides.
-TaskNotifier::TaskNotifier(optional_ptr<ClientContext> context) : outer(std::exchange(client, context.pointer)) {}
+TaskNotifier::TaskNotifier(optional_ptr<ClientContext> context) : outer(std::exchange(client, context.pointer)) { duck_meter_begin(client); }
 
 TaskNotifier::~TaskNotifier() {
+	duck_meter_end(client);
 	client = outer;
 	deadline = {};
 }

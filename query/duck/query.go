@@ -77,6 +77,7 @@ func (d *DB) start(ctx context.Context, q *Query) (*Rows, error) {
 		cancel()
 		return nil, err
 	}
+	c.startMeter(ctx)
 	r := &Rows{db: d, conn: c, leave: leave, cancel: cancel, ctx: ctx}
 	if err := r.start(q); err != nil {
 		d.inspect(c.in, err)

@@ -101,6 +101,9 @@ func (r *Rows) piece() *block.Block {
 
 func (r *Rows) dropChunk() {
 	if r.chunk.Ptr != nil {
+		if r.conn.client != nil { // or the whole result would seem to be held
+			defer measure(r.conn.client)()
+		}
 		mapping.DestroyDataChunk(&r.chunk)
 		r.chunk = mapping.DataChunk{}
 	}

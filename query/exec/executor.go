@@ -62,6 +62,7 @@ type Executor struct {
 
 	// copies counts the scans that bypass the engine.
 	copies atomic.Int32
+	bills  ledger
 }
 
 // sender takes a result: its columns, its rows, and its profiles if they were asked for.
@@ -79,7 +80,8 @@ func (e *Executor) Query(ctx context.Context, r *bepb.QueryRequest, send sender)
 			return err
 		}
 	}
-	ctx = share.WithUser(ctx, r.User)
+	ctx, end := e.bills.open(share.WithUser(ctx, r.User), r.QueryId)
+	defer end()
 	if len(r.Picks) > 0 {
 		if copied, err := e.sendCopy(ctx, r, send); copied {
 			return err
@@ -179,7 +181,9 @@ type fragment struct {
 // pins are a statement's tablets here, at the versions that it reads.
 type pins []*storage.Snapshot
 
-func (f *fragment) close() {
+func (f *fragment) close(ctx context.Context) {
+	read := f.profile.counters.Read(context.WithoutCancel(ctx), &f.Cache)
+	charge(ctx, &bepb.QueryCost{Rows: read.Rows, Bytes: read.Bytes})
 	for _, s := range f.summaries {
 		s.Close()
 	}
@@ -195,12 +199,13 @@ func (f *fragment) close() {
 func (e *Executor) run(ctx context.Context, r *bepb.QueryRequest, as role, send sender) (err error) {
 	defer doriserr.Catch(cmp.Or(e.Logger, slog.Default()), &err)
 	f, start := &fragment{Executor: e, request: r}, time.Now()
-	defer f.close()
+	defer f.close(ctx)
 	if r.Profile {
 		ctx = cold.Counting(ctx, &f.profile.traffic)
 	}
 	if as == asStatement {
 		leave, err := e.Queue.enter(ctx, r.User, demand{heavy: r.Heavy, cold: e.readsCold(r)})
+		charge(ctx, &bepb.QueryCost{QueuedNs: int64(time.Since(start))})
 		if err != nil {
 			return err
 		}

@@ -58,9 +58,12 @@ func (p *profile) receiving(r *bepb.QueryRequest, remote bool, take sender) send
 	}
 }
 
-// trace has the profile, if one is asked for, count what the engine reads of a rowset's file.
+// counts reports whether the reads are counted, for a profile or a bill.
+func (f *fragment) counts() bool { return f.request.Profile || !f.request.Background }
+
+// trace has the profile count what the engine reads of a rowset's file.
 func (f *fragment) trace(ctx context.Context, rs tablescan.Rowset, file *duck.File) error {
-	if !f.request.Profile {
+	if !f.counts() {
 		return nil
 	}
 	layout, err := f.Cache.Layout(ctx, rs)
@@ -74,7 +77,7 @@ func (f *fragment) trace(ctx context.Context, rs tablescan.Rowset, file *duck.Fi
 
 // countWhole counts the rowsets that are read without the statement's scan, and without the engine.
 func (f *fragment) countWhole(ctx context.Context, in *duck.TableInput, s *storage.Snapshot, rowsets ...*tablet.Rowset) error {
-	if !f.request.Profile {
+	if !f.counts() {
 		return nil
 	}
 	for _, stored := range rowsets {
@@ -94,7 +97,7 @@ func (f *fragment) countWhole(ctx context.Context, in *duck.TableInput, s *stora
 
 // countInline counts an inline rowset that is decoded whole.
 func (f *fragment) countInline(rs tablescan.Rowset) {
-	if f.request.Profile {
+	if f.counts() {
 		f.profile.counters.NoteInline(rs)
 	}
 }

@@ -128,7 +128,7 @@ func (e *Executor) copyRows(ctx context.Context, r *bepb.QueryRequest, take func
 
 func (c *copier) run(ctx context.Context) (err error) {
 	defer doriserr.Catch(cmp.Or(c.Logger, slog.Default()), &err)
-	defer c.close()
+	defer c.close(ctx)
 	t := c.request.Tables[0]
 	var scan *tablescan.Scan
 	err = c.inTurn(ctx, func() (err error) {

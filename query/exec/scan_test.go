@@ -107,7 +107,7 @@ func TestColdFeed(t *testing.T) {
 	added := value.Column{UniqueID: 3, Name: "added", Type: value.Type{Kind: value.String}, Default: new(strings.Repeat("x", 2000))}
 	relation := table("t", columnsPB(id1, added), b.on(101, 102))
 	f := &fragment{Executor: b.Executor, request: &bepb.QueryRequest{Tables: []*bepb.QueryTable{relation, relation, relation}}}
-	defer f.close()
+	defer f.close(t.Context())
 	in := &duck.TableInput{Columns: []value.Column{id1, added}}
 
 	bucket.Before.Store(new(func(context.Context, string, string) error { return errors.New("AccessDenied") }))

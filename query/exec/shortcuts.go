@@ -16,12 +16,13 @@ import (
 
 // addByShortcut is addTablets for a relation with a shortcut, which pins only the tablets that it needs.
 func (f *fragment) addByShortcut(ctx context.Context, in *duck.TableInput, t *bepb.QueryTable) error {
+	defer duck.Measure(ctx)()
 	scan, err := f.openScan(ctx, t, nil)
 	if err != nil {
 		return err
 	}
 	taken, err := shortcut.Take(ctx, shortcut.Source{
-		Table: t, Scan: scan, Logger: cmp.Or(f.Logger, slog.Default()),
+		Table: t, Scan: scan, Logger: cmp.Or(f.Logger, slog.Default()), Measure: duck.Measure,
 		Pin: func(ctx context.Context, tablets []*bepb.ScanTablet) ([]*storage.Snapshot, error) {
 			first := len(f.pins)
 			err := f.pinAll(ctx, &bepb.QueryTable{Tablets: tablets})

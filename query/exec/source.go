@@ -59,7 +59,7 @@ func (f *fragment) openScan(ctx context.Context, t *bepb.QueryTable, tablets pin
 		set := schema.SetOfType(p.Values, value.Type{Kind: value.Kind(p.Kind)})
 		r.Tests = append(r.Tests, tablescan.TextTest{Column: int(p.Values.Column), Passes: duck.VariantTest(set), Cheap: true})
 	}
-	if f.request.Profile {
+	if f.counts() {
 		r.Counters = &f.profile.counters
 	}
 	cache := &f.Cache
@@ -270,6 +270,7 @@ type batchReader struct {
 
 // Read implements duck.UnitReader.
 func (r *batchReader) Read(ctx context.Context, batch int) (*block.Block, error) {
+	defer duck.Measure(ctx)()
 	b := r.batches[batch]
 	if b.parts == 1 {
 		done, err := r.reader.ReadPassing(ctx, b.units, &r.rows, r.columns)

@@ -185,6 +185,6 @@ func TestABackgroundScanIsThrottled(t *testing.T) {
 		if err != nil || in.Files != nil || in.Rows != nil || in.Feed == nil || !in.Feed.Background {
 			t.Errorf("plain=%t: the engine gets %+v: %v", plain, in, err)
 		}
-		f.close()
+		f.close(t.Context())
 	}
 }

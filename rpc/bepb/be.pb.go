@@ -6646,6 +6646,128 @@ func (x *QueryChunk) GetShortYear() string {
 	return ""
 }
 
+type CostRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	QueryIds      []string               `protobuf:"bytes,1,rep,name=query_ids,json=queryIds,proto3" json:"query_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CostRequest) Reset() {
+	*x = CostRequest{}
+	mi := &file_bepb_be_proto_msgTypes[83]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CostRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CostRequest) ProtoMessage() {}
+
+func (x *CostRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[83]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CostRequest.ProtoReflect.Descriptor instead.
+func (*CostRequest) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{83}
+}
+
+func (x *CostRequest) GetQueryIds() []string {
+	if x != nil {
+		return x.QueryIds
+	}
+	return nil
+}
+
+type QueryCost struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As rows_read and bytes_read of a FragmentProfile.
+	Rows  int64 `protobuf:"varint,1,opt,name=rows,proto3" json:"rows,omitempty"`
+	Bytes int64 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	CpuNs int64 `protobuf:"varint,3,opt,name=cpu_ns,json=cpuNs,proto3" json:"cpu_ns,omitempty"`
+	// The most memory that one request has had in the engine.
+	PeakBytes     int64 `protobuf:"varint,4,opt,name=peak_bytes,json=peakBytes,proto3" json:"peak_bytes,omitempty"`
+	QueuedNs      int64 `protobuf:"varint,5,opt,name=queued_ns,json=queuedNs,proto3" json:"queued_ns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueryCost) Reset() {
+	*x = QueryCost{}
+	mi := &file_bepb_be_proto_msgTypes[84]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueryCost) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueryCost) ProtoMessage() {}
+
+func (x *QueryCost) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[84]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueryCost.ProtoReflect.Descriptor instead.
+func (*QueryCost) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{84}
+}
+
+func (x *QueryCost) GetRows() int64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *QueryCost) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *QueryCost) GetCpuNs() int64 {
+	if x != nil {
+		return x.CpuNs
+	}
+	return 0
+}
+
+func (x *QueryCost) GetPeakBytes() int64 {
+	if x != nil {
+		return x.PeakBytes
+	}
+	return 0
+}
+
+func (x *QueryCost) GetQueuedNs() int64 {
+	if x != nil {
+		return x.QueuedNs
+	}
+	return 0
+}
+
 // FragmentProfile is what one request of a query did on its backend.
 type FragmentProfile struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -6683,7 +6805,7 @@ type FragmentProfile struct {
 
 func (x *FragmentProfile) Reset() {
 	*x = FragmentProfile{}
-	mi := &file_bepb_be_proto_msgTypes[83]
+	mi := &file_bepb_be_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6695,7 +6817,7 @@ func (x *FragmentProfile) String() string {
 func (*FragmentProfile) ProtoMessage() {}
 
 func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[83]
+	mi := &file_bepb_be_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6708,7 +6830,7 @@ func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FragmentProfile.ProtoReflect.Descriptor instead.
 func (*FragmentProfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{83}
+	return file_bepb_be_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *FragmentProfile) GetFragment() int32 {
@@ -6871,7 +6993,7 @@ type SealRequest struct {
 
 func (x *SealRequest) Reset() {
 	*x = SealRequest{}
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6883,7 +7005,7 @@ func (x *SealRequest) String() string {
 func (*SealRequest) ProtoMessage() {}
 
 func (x *SealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6896,7 +7018,7 @@ func (x *SealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealRequest.ProtoReflect.Descriptor instead.
 func (*SealRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{84}
+	return file_bepb_be_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *SealRequest) GetTableId() int64 {
@@ -6928,7 +7050,7 @@ type SealReply struct {
 
 func (x *SealReply) Reset() {
 	*x = SealReply{}
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6940,7 +7062,7 @@ func (x *SealReply) String() string {
 func (*SealReply) ProtoMessage() {}
 
 func (x *SealReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6953,7 +7075,7 @@ func (x *SealReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealReply.ProtoReflect.Descriptor instead.
 func (*SealReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{85}
+	return file_bepb_be_proto_rawDescGZIP(), []int{87}
 }
 
 // FlushRequest has a table's async groups committed for a reader (peer.FlushService).
@@ -6968,7 +7090,7 @@ type FlushRequest struct {
 
 func (x *FlushRequest) Reset() {
 	*x = FlushRequest{}
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6980,7 +7102,7 @@ func (x *FlushRequest) String() string {
 func (*FlushRequest) ProtoMessage() {}
 
 func (x *FlushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6993,7 +7115,7 @@ func (x *FlushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlushRequest.ProtoReflect.Descriptor instead.
 func (*FlushRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{86}
+	return file_bepb_be_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *FlushRequest) GetTableId() int64 {
@@ -7020,7 +7142,7 @@ type FlushReply struct {
 
 func (x *FlushReply) Reset() {
 	*x = FlushReply{}
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7032,7 +7154,7 @@ func (x *FlushReply) String() string {
 func (*FlushReply) ProtoMessage() {}
 
 func (x *FlushReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7045,7 +7167,7 @@ func (x *FlushReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlushReply.ProtoReflect.Descriptor instead.
 func (*FlushReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{87}
+	return file_bepb_be_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *FlushReply) GetEmpty() []string {
@@ -7064,7 +7186,7 @@ type AwaitCatalogRequest struct {
 
 func (x *AwaitCatalogRequest) Reset() {
 	*x = AwaitCatalogRequest{}
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7076,7 +7198,7 @@ func (x *AwaitCatalogRequest) String() string {
 func (*AwaitCatalogRequest) ProtoMessage() {}
 
 func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7089,7 +7211,7 @@ func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{88}
+	return file_bepb_be_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *AwaitCatalogRequest) GetIndex() uint64 {
@@ -7107,7 +7229,7 @@ type AwaitCatalogReply struct {
 
 func (x *AwaitCatalogReply) Reset() {
 	*x = AwaitCatalogReply{}
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7119,7 +7241,7 @@ func (x *AwaitCatalogReply) String() string {
 func (*AwaitCatalogReply) ProtoMessage() {}
 
 func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7132,7 +7254,7 @@ func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogReply.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{89}
+	return file_bepb_be_proto_rawDescGZIP(), []int{91}
 }
 
 type StatusRequest struct {
@@ -7149,7 +7271,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7161,7 +7283,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7174,7 +7296,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{90}
+	return file_bepb_be_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *StatusRequest) GetTableIds() []int64 {
@@ -7218,7 +7340,7 @@ type Vitals struct {
 
 func (x *Vitals) Reset() {
 	*x = Vitals{}
-	mi := &file_bepb_be_proto_msgTypes[91]
+	mi := &file_bepb_be_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7230,7 +7352,7 @@ func (x *Vitals) String() string {
 func (*Vitals) ProtoMessage() {}
 
 func (x *Vitals) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[91]
+	mi := &file_bepb_be_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7243,7 +7365,7 @@ func (x *Vitals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vitals.ProtoReflect.Descriptor instead.
 func (*Vitals) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{91}
+	return file_bepb_be_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Vitals) GetPeers() map[int64]*Probe {
@@ -7299,7 +7421,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_bepb_be_proto_msgTypes[92]
+	mi := &file_bepb_be_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7311,7 +7433,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[92]
+	mi := &file_bepb_be_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7324,7 +7446,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{92}
+	return file_bepb_be_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Probe) GetSilent() bool {
@@ -7360,7 +7482,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[93]
+	mi := &file_bepb_be_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7372,7 +7494,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[93]
+	mi := &file_bepb_be_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7385,7 +7507,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{93}
+	return file_bepb_be_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -7445,7 +7567,7 @@ type TableActivity struct {
 
 func (x *TableActivity) Reset() {
 	*x = TableActivity{}
-	mi := &file_bepb_be_proto_msgTypes[94]
+	mi := &file_bepb_be_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7457,7 +7579,7 @@ func (x *TableActivity) String() string {
 func (*TableActivity) ProtoMessage() {}
 
 func (x *TableActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[94]
+	mi := &file_bepb_be_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7470,7 +7592,7 @@ func (x *TableActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableActivity.ProtoReflect.Descriptor instead.
 func (*TableActivity) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{94}
+	return file_bepb_be_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *TableActivity) GetTableId() int64 {
@@ -7524,7 +7646,7 @@ type OpenGroup struct {
 
 func (x *OpenGroup) Reset() {
 	*x = OpenGroup{}
-	mi := &file_bepb_be_proto_msgTypes[95]
+	mi := &file_bepb_be_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7536,7 +7658,7 @@ func (x *OpenGroup) String() string {
 func (*OpenGroup) ProtoMessage() {}
 
 func (x *OpenGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[95]
+	mi := &file_bepb_be_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7549,7 +7671,7 @@ func (x *OpenGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenGroup.ProtoReflect.Descriptor instead.
 func (*OpenGroup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{95}
+	return file_bepb_be_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *OpenGroup) GetAsync() bool {
@@ -7617,7 +7739,7 @@ type LoadSecond struct {
 
 func (x *LoadSecond) Reset() {
 	*x = LoadSecond{}
-	mi := &file_bepb_be_proto_msgTypes[96]
+	mi := &file_bepb_be_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7629,7 +7751,7 @@ func (x *LoadSecond) String() string {
 func (*LoadSecond) ProtoMessage() {}
 
 func (x *LoadSecond) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[96]
+	mi := &file_bepb_be_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7642,7 +7764,7 @@ func (x *LoadSecond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadSecond.ProtoReflect.Descriptor instead.
 func (*LoadSecond) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{96}
+	return file_bepb_be_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *LoadSecond) GetLoads() int64 {
@@ -7696,7 +7818,7 @@ type TrashRequest struct {
 
 func (x *TrashRequest) Reset() {
 	*x = TrashRequest{}
-	mi := &file_bepb_be_proto_msgTypes[97]
+	mi := &file_bepb_be_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7708,7 +7830,7 @@ func (x *TrashRequest) String() string {
 func (*TrashRequest) ProtoMessage() {}
 
 func (x *TrashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[97]
+	mi := &file_bepb_be_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7721,7 +7843,7 @@ func (x *TrashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashRequest.ProtoReflect.Descriptor instead.
 func (*TrashRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{97}
+	return file_bepb_be_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *TrashRequest) GetClean() bool {
@@ -7740,7 +7862,7 @@ type TrashReply struct {
 
 func (x *TrashReply) Reset() {
 	*x = TrashReply{}
-	mi := &file_bepb_be_proto_msgTypes[98]
+	mi := &file_bepb_be_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7752,7 +7874,7 @@ func (x *TrashReply) String() string {
 func (*TrashReply) ProtoMessage() {}
 
 func (x *TrashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[98]
+	mi := &file_bepb_be_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7765,7 +7887,7 @@ func (x *TrashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashReply.ProtoReflect.Descriptor instead.
 func (*TrashReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{98}
+	return file_bepb_be_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *TrashReply) GetRoots() []*RootTrash {
@@ -7787,7 +7909,7 @@ type RootTrash struct {
 
 func (x *RootTrash) Reset() {
 	*x = RootTrash{}
-	mi := &file_bepb_be_proto_msgTypes[99]
+	mi := &file_bepb_be_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7799,7 +7921,7 @@ func (x *RootTrash) String() string {
 func (*RootTrash) ProtoMessage() {}
 
 func (x *RootTrash) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[99]
+	mi := &file_bepb_be_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7812,7 +7934,7 @@ func (x *RootTrash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootTrash.ProtoReflect.Descriptor instead.
 func (*RootTrash) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{99}
+	return file_bepb_be_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *RootTrash) GetPath() string {
@@ -7850,7 +7972,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[100]
+	mi := &file_bepb_be_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7862,7 +7984,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[100]
+	mi := &file_bepb_be_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7875,7 +7997,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{100}
+	return file_bepb_be_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -7908,7 +8030,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[101]
+	mi := &file_bepb_be_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7920,7 +8042,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[101]
+	mi := &file_bepb_be_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7933,7 +8055,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{101}
+	return file_bepb_be_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -7971,7 +8093,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[102]
+	mi := &file_bepb_be_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7983,7 +8105,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[102]
+	mi := &file_bepb_be_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7996,7 +8118,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{102}
+	return file_bepb_be_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -8139,7 +8261,7 @@ type MeasureTabletRequest struct {
 
 func (x *MeasureTabletRequest) Reset() {
 	*x = MeasureTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[103]
+	mi := &file_bepb_be_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8151,7 +8273,7 @@ func (x *MeasureTabletRequest) String() string {
 func (*MeasureTabletRequest) ProtoMessage() {}
 
 func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[103]
+	mi := &file_bepb_be_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8164,7 +8286,7 @@ func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletRequest.ProtoReflect.Descriptor instead.
 func (*MeasureTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{103}
+	return file_bepb_be_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *MeasureTabletRequest) GetPartitionId() int64 {
@@ -8214,7 +8336,7 @@ type MeasureTabletReply struct {
 
 func (x *MeasureTabletReply) Reset() {
 	*x = MeasureTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[104]
+	mi := &file_bepb_be_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8226,7 +8348,7 @@ func (x *MeasureTabletReply) String() string {
 func (*MeasureTabletReply) ProtoMessage() {}
 
 func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[104]
+	mi := &file_bepb_be_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8239,7 +8361,7 @@ func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletReply.ProtoReflect.Descriptor instead.
 func (*MeasureTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{104}
+	return file_bepb_be_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *MeasureTabletReply) GetBytes() int64 {
@@ -8892,7 +9014,16 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x05block\x18\x02 \x01(\fR\x05block\x129\n" +
 	"\bprofiles\x18\x0f \x03(\v2\x1d.dorisgo.bepb.FragmentProfileR\bprofiles\x12\x1d\n" +
 	"\n" +
-	"short_year\x18\x10 \x01(\tR\tshortYear\"\xe6\x05\n" +
+	"short_year\x18\x10 \x01(\tR\tshortYear\"*\n" +
+	"\vCostRequest\x12\x1b\n" +
+	"\tquery_ids\x18\x01 \x03(\tR\bqueryIds\"\x88\x01\n" +
+	"\tQueryCost\x12\x12\n" +
+	"\x04rows\x18\x01 \x01(\x03R\x04rows\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x15\n" +
+	"\x06cpu_ns\x18\x03 \x01(\x03R\x05cpuNs\x12\x1d\n" +
+	"\n" +
+	"peak_bytes\x18\x04 \x01(\x03R\tpeakBytes\x12\x1b\n" +
+	"\tqueued_ns\x18\x05 \x01(\x03R\bqueuedNs\"\xe6\x05\n" +
 	"\x0fFragmentProfile\x12\x1a\n" +
 	"\bfragment\x18\x01 \x01(\x05R\bfragment\x12\x1d\n" +
 	"\n" +
@@ -9050,10 +9181,11 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\vgrown_bytes\x18\x05 \x01(\x03R\n" +
 	"grownBytes\x12\x1d\n" +
 	"\n" +
-	"most_bytes\x18\x06 \x01(\x03R\tmostBytes2\xf2\x11\n" +
+	"most_bytes\x18\x06 \x01(\x03R\tmostBytes2\xae\x12\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
-	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12@\n" +
+	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12:\n" +
+	"\x04Cost\x12\x19.dorisgo.bepb.CostRequest\x1a\x17.dorisgo.bepb.QueryCost\x12@\n" +
 	"\x06Status\x12\x1b.dorisgo.bepb.StatusRequest\x1a\x19.dorisgo.bepb.StatusReply\x12@\n" +
 	"\x06Groups\x12\x1b.dorisgo.bepb.GroupsRequest\x1a\x19.dorisgo.bepb.GroupsReply\x12R\n" +
 	"\fAwaitCatalog\x12!.dorisgo.bepb.AwaitCatalogRequest\x1a\x1f.dorisgo.bepb.AwaitCatalogReply\x12:\n" +
@@ -9101,7 +9233,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 }
 
 var file_bepb_be_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 117)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 119)
 var file_bepb_be_proto_goTypes = []any{
 	(SalvageRequest_Step)(0),       // 0: dorisgo.bepb.SalvageRequest.Step
 	(*LoadItem)(nil),               // 1: dorisgo.bepb.LoadItem
@@ -9187,57 +9319,59 @@ var file_bepb_be_proto_goTypes = []any{
 	(*FileScan)(nil),               // 81: dorisgo.bepb.FileScan
 	(*Outfile)(nil),                // 82: dorisgo.bepb.Outfile
 	(*QueryChunk)(nil),             // 83: dorisgo.bepb.QueryChunk
-	(*FragmentProfile)(nil),        // 84: dorisgo.bepb.FragmentProfile
-	(*SealRequest)(nil),            // 85: dorisgo.bepb.SealRequest
-	(*SealReply)(nil),              // 86: dorisgo.bepb.SealReply
-	(*FlushRequest)(nil),           // 87: dorisgo.bepb.FlushRequest
-	(*FlushReply)(nil),             // 88: dorisgo.bepb.FlushReply
-	(*AwaitCatalogRequest)(nil),    // 89: dorisgo.bepb.AwaitCatalogRequest
-	(*AwaitCatalogReply)(nil),      // 90: dorisgo.bepb.AwaitCatalogReply
-	(*StatusRequest)(nil),          // 91: dorisgo.bepb.StatusRequest
-	(*Vitals)(nil),                 // 92: dorisgo.bepb.Vitals
-	(*Probe)(nil),                  // 93: dorisgo.bepb.Probe
-	(*StatusReply)(nil),            // 94: dorisgo.bepb.StatusReply
-	(*TableActivity)(nil),          // 95: dorisgo.bepb.TableActivity
-	(*OpenGroup)(nil),              // 96: dorisgo.bepb.OpenGroup
-	(*LoadSecond)(nil),             // 97: dorisgo.bepb.LoadSecond
-	(*TrashRequest)(nil),           // 98: dorisgo.bepb.TrashRequest
-	(*TrashReply)(nil),             // 99: dorisgo.bepb.TrashReply
-	(*RootTrash)(nil),              // 100: dorisgo.bepb.RootTrash
-	(*StreamLoadsRequest)(nil),     // 101: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 102: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 103: dorisgo.bepb.StreamLoadRecord
-	(*MeasureTabletRequest)(nil),   // 104: dorisgo.bepb.MeasureTabletRequest
-	(*MeasureTabletReply)(nil),     // 105: dorisgo.bepb.MeasureTabletReply
-	nil,                            // 106: dorisgo.bepb.Reading.VersionsEntry
-	nil,                            // 107: dorisgo.bepb.DirectReply.HeadersEntry
-	nil,                            // 108: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 109: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 110: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 111: dorisgo.bepb.PinFilesRequest.KnownEntry
-	nil,                            // 112: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 113: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 114: dorisgo.bepb.Vitals.PeersEntry
-	nil,                            // 115: dorisgo.bepb.Vitals.FrontendsEntry
-	nil,                            // 116: dorisgo.bepb.Vitals.DisksEntry
-	nil,                            // 117: dorisgo.bepb.StatusReply.WalsEntry
-	(*RepositoryRequest)(nil),      // 118: dorisgo.bepb.RepositoryRequest
-	(*SaveTabletsRequest)(nil),     // 119: dorisgo.bepb.SaveTabletsRequest
-	(*RestoreTabletRequest)(nil),   // 120: dorisgo.bepb.RestoreTabletRequest
-	(*RenewFilesRequest)(nil),      // 121: dorisgo.bepb.RenewFilesRequest
-	(*CheckJobRequest)(nil),        // 122: dorisgo.bepb.CheckJobRequest
-	(*RoutineJob)(nil),             // 123: dorisgo.bepb.RoutineJob
-	(*CoolTabletRequest)(nil),      // 124: dorisgo.bepb.CoolTabletRequest
-	(*ResourceRequest)(nil),        // 125: dorisgo.bepb.ResourceRequest
-	(*RepositoryReply)(nil),        // 126: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 127: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 128: dorisgo.bepb.RestoreTabletReply
-	(*PinFilesReply)(nil),          // 129: dorisgo.bepb.PinFilesReply
-	(*RenewFilesReply)(nil),        // 130: dorisgo.bepb.RenewFilesReply
-	(*KafkaTopic)(nil),             // 131: dorisgo.bepb.KafkaTopic
-	(*TaskReport)(nil),             // 132: dorisgo.bepb.TaskReport
-	(*CoolTabletReply)(nil),        // 133: dorisgo.bepb.CoolTabletReply
-	(*ResourceReply)(nil),          // 134: dorisgo.bepb.ResourceReply
+	(*CostRequest)(nil),            // 84: dorisgo.bepb.CostRequest
+	(*QueryCost)(nil),              // 85: dorisgo.bepb.QueryCost
+	(*FragmentProfile)(nil),        // 86: dorisgo.bepb.FragmentProfile
+	(*SealRequest)(nil),            // 87: dorisgo.bepb.SealRequest
+	(*SealReply)(nil),              // 88: dorisgo.bepb.SealReply
+	(*FlushRequest)(nil),           // 89: dorisgo.bepb.FlushRequest
+	(*FlushReply)(nil),             // 90: dorisgo.bepb.FlushReply
+	(*AwaitCatalogRequest)(nil),    // 91: dorisgo.bepb.AwaitCatalogRequest
+	(*AwaitCatalogReply)(nil),      // 92: dorisgo.bepb.AwaitCatalogReply
+	(*StatusRequest)(nil),          // 93: dorisgo.bepb.StatusRequest
+	(*Vitals)(nil),                 // 94: dorisgo.bepb.Vitals
+	(*Probe)(nil),                  // 95: dorisgo.bepb.Probe
+	(*StatusReply)(nil),            // 96: dorisgo.bepb.StatusReply
+	(*TableActivity)(nil),          // 97: dorisgo.bepb.TableActivity
+	(*OpenGroup)(nil),              // 98: dorisgo.bepb.OpenGroup
+	(*LoadSecond)(nil),             // 99: dorisgo.bepb.LoadSecond
+	(*TrashRequest)(nil),           // 100: dorisgo.bepb.TrashRequest
+	(*TrashReply)(nil),             // 101: dorisgo.bepb.TrashReply
+	(*RootTrash)(nil),              // 102: dorisgo.bepb.RootTrash
+	(*StreamLoadsRequest)(nil),     // 103: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 104: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 105: dorisgo.bepb.StreamLoadRecord
+	(*MeasureTabletRequest)(nil),   // 106: dorisgo.bepb.MeasureTabletRequest
+	(*MeasureTabletReply)(nil),     // 107: dorisgo.bepb.MeasureTabletReply
+	nil,                            // 108: dorisgo.bepb.Reading.VersionsEntry
+	nil,                            // 109: dorisgo.bepb.DirectReply.HeadersEntry
+	nil,                            // 110: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 111: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 112: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 113: dorisgo.bepb.PinFilesRequest.KnownEntry
+	nil,                            // 114: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 115: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 116: dorisgo.bepb.Vitals.PeersEntry
+	nil,                            // 117: dorisgo.bepb.Vitals.FrontendsEntry
+	nil,                            // 118: dorisgo.bepb.Vitals.DisksEntry
+	nil,                            // 119: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 120: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 121: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 122: dorisgo.bepb.RestoreTabletRequest
+	(*RenewFilesRequest)(nil),      // 123: dorisgo.bepb.RenewFilesRequest
+	(*CheckJobRequest)(nil),        // 124: dorisgo.bepb.CheckJobRequest
+	(*RoutineJob)(nil),             // 125: dorisgo.bepb.RoutineJob
+	(*CoolTabletRequest)(nil),      // 126: dorisgo.bepb.CoolTabletRequest
+	(*ResourceRequest)(nil),        // 127: dorisgo.bepb.ResourceRequest
+	(*RepositoryReply)(nil),        // 128: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 129: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 130: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 131: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 132: dorisgo.bepb.RenewFilesReply
+	(*KafkaTopic)(nil),             // 133: dorisgo.bepb.KafkaTopic
+	(*TaskReport)(nil),             // 134: dorisgo.bepb.TaskReport
+	(*CoolTabletReply)(nil),        // 135: dorisgo.bepb.CoolTabletReply
+	(*ResourceReply)(nil),          // 136: dorisgo.bepb.ResourceReply
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	22,  // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -9245,22 +9379,22 @@ var file_bepb_be_proto_depIdxs = []int32{
 	3,   // 2: dorisgo.bepb.LoadItem.overwrite:type_name -> dorisgo.bepb.Overwrite
 	2,   // 3: dorisgo.bepb.LoadItem.parts:type_name -> dorisgo.bepb.LoadPart
 	4,   // 4: dorisgo.bepb.Overwrite.read:type_name -> dorisgo.bepb.Reading
-	106, // 5: dorisgo.bepb.Reading.versions:type_name -> dorisgo.bepb.Reading.VersionsEntry
+	108, // 5: dorisgo.bepb.Reading.versions:type_name -> dorisgo.bepb.Reading.VersionsEntry
 	9,   // 6: dorisgo.bepb.GroupsReply.groups:type_name -> dorisgo.bepb.GroupProgress
 	11,  // 7: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
 	79,  // 8: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
 	1,   // 9: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	6,   // 10: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	14,  // 11: dorisgo.bepb.DirectWriteRequest.head:type_name -> dorisgo.bepb.DirectHead
-	107, // 12: dorisgo.bepb.DirectReply.headers:type_name -> dorisgo.bepb.DirectReply.HeadersEntry
+	109, // 12: dorisgo.bepb.DirectReply.headers:type_name -> dorisgo.bepb.DirectReply.HeadersEntry
 	16,  // 13: dorisgo.bepb.DirectReply.refusals:type_name -> dorisgo.bepb.DirectRefusal
 	18,  // 14: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	108, // 15: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	110, // 15: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	20,  // 16: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
 	20,  // 17: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	21,  // 18: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	29,  // 19: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	109, // 20: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	111, // 20: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	32,  // 21: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	36,  // 22: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	34,  // 23: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -9270,7 +9404,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	30,  // 27: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	39,  // 28: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	37,  // 29: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	110, // 30: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	112, // 30: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	38,  // 31: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	29,  // 32: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	37,  // 33: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
@@ -9280,7 +9414,7 @@ var file_bepb_be_proto_depIdxs = []int32{
 	56,  // 37: dorisgo.bepb.SalvageReply.lost:type_name -> dorisgo.bepb.LostRowset
 	20,  // 38: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	57,  // 39: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
-	111, // 40: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
+	113, // 40: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
 	60,  // 41: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
 	20,  // 42: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
 	61,  // 43: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
@@ -9314,86 +9448,88 @@ var file_bepb_be_proto_depIdxs = []int32{
 	81,  // 71: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
 	82,  // 72: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
 	80,  // 73: dorisgo.bepb.QueryRequest.sorted_picks:type_name -> dorisgo.bepb.SortedPicks
-	112, // 74: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	114, // 74: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
 	20,  // 75: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	113, // 76: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	115, // 76: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
 	20,  // 77: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	84,  // 78: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	114, // 79: dorisgo.bepb.Vitals.peers:type_name -> dorisgo.bepb.Vitals.PeersEntry
-	115, // 80: dorisgo.bepb.Vitals.frontends:type_name -> dorisgo.bepb.Vitals.FrontendsEntry
-	116, // 81: dorisgo.bepb.Vitals.disks:type_name -> dorisgo.bepb.Vitals.DisksEntry
-	117, // 82: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	95,  // 83: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	97,  // 84: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	92,  // 85: dorisgo.bepb.StatusReply.vitals:type_name -> dorisgo.bepb.Vitals
-	96,  // 86: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	100, // 87: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
-	103, // 88: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	93,  // 89: dorisgo.bepb.Vitals.PeersEntry.value:type_name -> dorisgo.bepb.Probe
-	93,  // 90: dorisgo.bepb.Vitals.FrontendsEntry.value:type_name -> dorisgo.bepb.Probe
-	93,  // 91: dorisgo.bepb.Vitals.DisksEntry.value:type_name -> dorisgo.bepb.Probe
+	86,  // 78: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	116, // 79: dorisgo.bepb.Vitals.peers:type_name -> dorisgo.bepb.Vitals.PeersEntry
+	117, // 80: dorisgo.bepb.Vitals.frontends:type_name -> dorisgo.bepb.Vitals.FrontendsEntry
+	118, // 81: dorisgo.bepb.Vitals.disks:type_name -> dorisgo.bepb.Vitals.DisksEntry
+	119, // 82: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	97,  // 83: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	99,  // 84: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	94,  // 85: dorisgo.bepb.StatusReply.vitals:type_name -> dorisgo.bepb.Vitals
+	98,  // 86: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	102, // 87: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
+	105, // 88: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	95,  // 89: dorisgo.bepb.Vitals.PeersEntry.value:type_name -> dorisgo.bepb.Probe
+	95,  // 90: dorisgo.bepb.Vitals.FrontendsEntry.value:type_name -> dorisgo.bepb.Probe
+	95,  // 91: dorisgo.bepb.Vitals.DisksEntry.value:type_name -> dorisgo.bepb.Probe
 	27,  // 92: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
 	79,  // 93: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	91,  // 94: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	7,   // 95: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
-	89,  // 96: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	85,  // 97: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	42,  // 98: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	44,  // 99: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	48,  // 100: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	23,  // 101: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	25,  // 102: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
-	50,  // 103: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
-	104, // 104: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
-	52,  // 105: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	54,  // 106: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
-	31,  // 107: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	118, // 108: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	119, // 109: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	120, // 110: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	98,  // 111: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
-	101, // 112: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	10,  // 113: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	17,  // 114: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	13,  // 115: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
-	58,  // 116: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
-	121, // 117: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
-	122, // 118: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
-	123, // 119: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
-	124, // 120: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
-	125, // 121: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
-	28,  // 122: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	83,  // 123: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	94,  // 124: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	8,   // 125: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	90,  // 126: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	86,  // 127: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	43,  // 128: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	45,  // 129: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	49,  // 130: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	24,  // 131: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	26,  // 132: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	51,  // 133: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	105, // 134: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
-	53,  // 135: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	55,  // 136: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
-	33,  // 137: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	126, // 138: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	127, // 139: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	128, // 140: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	99,  // 141: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
-	102, // 142: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	12,  // 143: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	19,  // 144: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	15,  // 145: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
-	129, // 146: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	130, // 147: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	131, // 148: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
-	132, // 149: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
-	133, // 150: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
-	134, // 151: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
-	122, // [122:152] is the sub-list for method output_type
-	92,  // [92:122] is the sub-list for method input_type
+	84,  // 94: dorisgo.bepb.Backend.Cost:input_type -> dorisgo.bepb.CostRequest
+	93,  // 95: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	7,   // 96: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
+	91,  // 97: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	87,  // 98: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	42,  // 99: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	44,  // 100: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	48,  // 101: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	23,  // 102: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	25,  // 103: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
+	50,  // 104: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
+	106, // 105: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
+	52,  // 106: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	54,  // 107: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
+	31,  // 108: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	120, // 109: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	121, // 110: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	122, // 111: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	100, // 112: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
+	103, // 113: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	10,  // 114: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	17,  // 115: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	13,  // 116: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
+	58,  // 117: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
+	123, // 118: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
+	124, // 119: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
+	125, // 120: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
+	126, // 121: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
+	127, // 122: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
+	28,  // 123: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	83,  // 124: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	85,  // 125: dorisgo.bepb.Backend.Cost:output_type -> dorisgo.bepb.QueryCost
+	96,  // 126: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	8,   // 127: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	92,  // 128: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	88,  // 129: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	43,  // 130: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	45,  // 131: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	49,  // 132: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	24,  // 133: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	26,  // 134: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	51,  // 135: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	107, // 136: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
+	53,  // 137: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	55,  // 138: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
+	33,  // 139: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	128, // 140: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	129, // 141: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	130, // 142: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	101, // 143: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	104, // 144: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	12,  // 145: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	19,  // 146: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	15,  // 147: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
+	131, // 148: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	132, // 149: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	133, // 150: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
+	134, // 151: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
+	135, // 152: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
+	136, // 153: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
+	123, // [123:154] is the sub-list for method output_type
+	92,  // [92:123] is the sub-list for method input_type
 	92,  // [92:92] is the sub-list for extension type_name
 	92,  // [92:92] is the sub-list for extension extendee
 	0,   // [0:92] is the sub-list for field type_name
@@ -9418,7 +9554,7 @@ func file_bepb_be_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   117,
+			NumMessages:   119,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

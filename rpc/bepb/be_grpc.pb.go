@@ -23,6 +23,7 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	Backend_WriteRowsets_FullMethodName    = "/dorisgo.bepb.Backend/WriteRowsets"
 	Backend_Query_FullMethodName           = "/dorisgo.bepb.Backend/Query"
+	Backend_Cost_FullMethodName            = "/dorisgo.bepb.Backend/Cost"
 	Backend_Status_FullMethodName          = "/dorisgo.bepb.Backend/Status"
 	Backend_Groups_FullMethodName          = "/dorisgo.bepb.Backend/Groups"
 	Backend_AwaitCatalog_FullMethodName    = "/dorisgo.bepb.Backend/AwaitCatalog"
@@ -62,6 +63,8 @@ type BackendClient interface {
 	WriteRowsets(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[WriteRowsetsRequest, WriteRowsetsReply], error)
 	// Query runs a statement as its coordinator and streams the result.
 	Query(ctx context.Context, in *QueryRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[QueryChunk], error)
+	// Cost tells what recent queries have cost this BE.
+	Cost(ctx context.Context, in *CostRequest, opts ...grpc.CallOption) (*QueryCost, error)
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusReply, error)
 	// Groups describes groups that are not committed yet.
 	Groups(ctx context.Context, in *GroupsRequest, opts ...grpc.CallOption) (*GroupsReply, error)
@@ -163,6 +166,16 @@ func (c *backendClient) Query(ctx context.Context, in *QueryRequest, opts ...grp
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Backend_QueryClient = grpc.ServerStreamingClient[QueryChunk]
+
+func (c *backendClient) Cost(ctx context.Context, in *CostRequest, opts ...grpc.CallOption) (*QueryCost, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(QueryCost)
+	err := c.cc.Invoke(ctx, Backend_Cost_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
 
 func (c *backendClient) Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
@@ -507,6 +520,8 @@ type BackendServer interface {
 	WriteRowsets(grpc.ClientStreamingServer[WriteRowsetsRequest, WriteRowsetsReply]) error
 	// Query runs a statement as its coordinator and streams the result.
 	Query(*QueryRequest, grpc.ServerStreamingServer[QueryChunk]) error
+	// Cost tells what recent queries have cost this BE.
+	Cost(context.Context, *CostRequest) (*QueryCost, error)
 	Status(context.Context, *StatusRequest) (*StatusReply, error)
 	// Groups describes groups that are not committed yet.
 	Groups(context.Context, *GroupsRequest) (*GroupsReply, error)
@@ -582,6 +597,9 @@ func (UnimplementedBackendServer) WriteRowsets(grpc.ClientStreamingServer[WriteR
 }
 func (UnimplementedBackendServer) Query(*QueryRequest, grpc.ServerStreamingServer[QueryChunk]) error {
 	return status.Error(codes.Unimplemented, "method Query not implemented")
+}
+func (UnimplementedBackendServer) Cost(context.Context, *CostRequest) (*QueryCost, error) {
+	return nil, status.Error(codes.Unimplemented, "method Cost not implemented")
 }
 func (UnimplementedBackendServer) Status(context.Context, *StatusRequest) (*StatusReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Status not implemented")
@@ -705,6 +723,24 @@ func _Backend_Query_Handler(srv interface{}, stream grpc.ServerStream) error {
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Backend_QueryServer = grpc.ServerStreamingServer[QueryChunk]
+
+func _Backend_Cost_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CostRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServer).Cost(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Backend_Cost_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServer).Cost(ctx, req.(*CostRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
 
 func _Backend_Status_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(StatusRequest)
@@ -1149,6 +1185,10 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 	ServiceName: "dorisgo.bepb.Backend",
 	HandlerType: (*BackendServer)(nil),
 	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "Cost",
+			Handler:    _Backend_Cost_Handler,
+		},
 		{
 			MethodName: "Status",
 			Handler:    _Backend_Status_Handler,

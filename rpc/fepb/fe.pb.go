@@ -7230,8 +7230,10 @@ func (x *Process) GetInfo() string {
 type SlowQueriesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Whose they have to be, empty for anybody's.
-	User          string `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
-	Limit         int32  `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	User  string `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	Limit int32  `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	// Besides the latest, so many of those that lead in each figure.
+	Costliest     int32 `protobuf:"varint,3,opt,name=costliest,proto3" json:"costliest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7276,6 +7278,13 @@ func (x *SlowQueriesRequest) GetUser() string {
 func (x *SlowQueriesRequest) GetLimit() int32 {
 	if x != nil {
 		return x.Limit
+	}
+	return 0
+}
+
+func (x *SlowQueriesRequest) GetCostliest() int32 {
+	if x != nil {
+		return x.Costliest
 	}
 	return 0
 }
@@ -7338,7 +7347,15 @@ type SlowQuery struct {
 	Rows      int64  `protobuf:"varint,8,opt,name=rows,proto3" json:"rows,omitempty"`
 	Error     string `protobuf:"bytes,9,opt,name=error,proto3" json:"error,omitempty"`
 	// frontend is the host of the one that ran it.
-	Frontend      string `protobuf:"bytes,10,opt,name=frontend,proto3" json:"frontend,omitempty"`
+	Frontend string `protobuf:"bytes,10,opt,name=frontend,proto3" json:"frontend,omitempty"`
+	// See bepb.QueryCost.
+	ScanRows  int64 `protobuf:"varint,11,opt,name=scan_rows,json=scanRows,proto3" json:"scan_rows,omitempty"`
+	ScanBytes int64 `protobuf:"varint,12,opt,name=scan_bytes,json=scanBytes,proto3" json:"scan_bytes,omitempty"`
+	CpuMs     int64 `protobuf:"varint,13,opt,name=cpu_ms,json=cpuMs,proto3" json:"cpu_ms,omitempty"`
+	PeakBytes int64 `protobuf:"varint,14,opt,name=peak_bytes,json=peakBytes,proto3" json:"peak_bytes,omitempty"`
+	QueueMs   int64 `protobuf:"varint,15,opt,name=queue_ms,json=queueMs,proto3" json:"queue_ms,omitempty"`
+	// hidden says that the cost would tell its user about rows that a view hides.
+	Hidden        bool `protobuf:"varint,16,opt,name=hidden,proto3" json:"hidden,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7441,6 +7458,48 @@ func (x *SlowQuery) GetFrontend() string {
 		return x.Frontend
 	}
 	return ""
+}
+
+func (x *SlowQuery) GetScanRows() int64 {
+	if x != nil {
+		return x.ScanRows
+	}
+	return 0
+}
+
+func (x *SlowQuery) GetScanBytes() int64 {
+	if x != nil {
+		return x.ScanBytes
+	}
+	return 0
+}
+
+func (x *SlowQuery) GetCpuMs() int64 {
+	if x != nil {
+		return x.CpuMs
+	}
+	return 0
+}
+
+func (x *SlowQuery) GetPeakBytes() int64 {
+	if x != nil {
+		return x.PeakBytes
+	}
+	return 0
+}
+
+func (x *SlowQuery) GetQueueMs() int64 {
+	if x != nil {
+		return x.QueueMs
+	}
+	return 0
+}
+
+func (x *SlowQuery) GetHidden() bool {
+	if x != nil {
+		return x.Hidden
+	}
+	return false
 }
 
 type KillRequest struct {
@@ -8456,12 +8515,13 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x02db\x18\x04 \x01(\tR\x02db\x12\x18\n" +
 	"\acommand\x18\x05 \x01(\tR\acommand\x12\x19\n" +
 	"\bsince_ms\x18\x06 \x01(\x03R\asinceMs\x12\x12\n" +
-	"\x04info\x18\a \x01(\tR\x04info\">\n" +
+	"\x04info\x18\a \x01(\tR\x04info\"\\\n" +
 	"\x12SlowQueriesRequest\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x14\n" +
-	"\x05limit\x18\x02 \x01(\x05R\x05limit\"E\n" +
+	"\x05limit\x18\x02 \x01(\x05R\x05limit\x12\x1c\n" +
+	"\tcostliest\x18\x03 \x01(\x05R\tcostliest\"E\n" +
 	"\x10SlowQueriesReply\x121\n" +
-	"\aqueries\x18\x01 \x03(\v2\x17.dorisgo.fepb.SlowQueryR\aqueries\"\xe2\x01\n" +
+	"\aqueries\x18\x01 \x03(\v2\x17.dorisgo.fepb.SlowQueryR\aqueries\"\x87\x03\n" +
 	"\tSlowQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x12\n" +
@@ -8473,7 +8533,15 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\x04rows\x18\b \x01(\x03R\x04rows\x12\x14\n" +
 	"\x05error\x18\t \x01(\tR\x05error\x12\x1a\n" +
 	"\bfrontend\x18\n" +
-	" \x01(\tR\bfrontend\"G\n" +
+	" \x01(\tR\bfrontend\x12\x1b\n" +
+	"\tscan_rows\x18\v \x01(\x03R\bscanRows\x12\x1d\n" +
+	"\n" +
+	"scan_bytes\x18\f \x01(\x03R\tscanBytes\x12\x15\n" +
+	"\x06cpu_ms\x18\r \x01(\x03R\x05cpuMs\x12\x1d\n" +
+	"\n" +
+	"peak_bytes\x18\x0e \x01(\x03R\tpeakBytes\x12\x19\n" +
+	"\bqueue_ms\x18\x0f \x01(\x03R\aqueueMs\x12\x16\n" +
+	"\x06hidden\x18\x10 \x01(\bR\x06hidden\"G\n" +
 	"\vKillRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\x12\x14\n" +
 	"\x05query\x18\x02 \x01(\bR\x05query\x12\x12\n" +

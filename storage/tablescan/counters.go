@@ -126,6 +126,20 @@ func (c *Counters) Totals(ctx context.Context, cache *Cache, tablets []*storage.
 	return sum, nil
 }
 
+// Read sums up only what was read, and so needs no other file's footer. It leaves out a file whose footer fails.
+func (c *Counters) Read(ctx context.Context, cache *Cache) (sum Totals) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for rs, read := range c.read {
+		if rs.Inline() {
+			sum.addInline(rs, read)
+		} else if l, err := cache.Layout(ctx, rs); err == nil {
+			sum.addFile(l, read)
+		}
+	}
+	return sum
+}
+
 func (t *Totals) addInline(rs Rowset, read map[chunkID]int) {
 	t.Inline.add(read != nil)
 	if read != nil {

@@ -23,7 +23,7 @@ const feedsOf = view => [...view.feeds, 'cluster', 'health'];
 // A row that moves, or a notice that appears above a list, makes patch replace the element with the focus.
 function draw() {
   const focused = document.activeElement;
-  patch($('view'), view.draw(feeds, {pointer, filter: $('filter').value, order: $('order').value}));
+  patch($('view'), view.draw(feeds, {pointer, filter: $('filter').value, order: $('order').value, cost: $('cost').value}));
   if (focused && !focused.isConnected) [...$('view').querySelectorAll('a, button')].find(e => e.isEqualNode(focused))?.focus({preventScroll: true});
 }
 
@@ -184,7 +184,7 @@ function enter() {
   $('door').remove();
   $('app').hidden = false;
   $('who').textContent = api.session().user;
-  $('filter').oninput = $('order').onchange = draw;
+  $('filter').oninput = $('order').onchange = $('cost').onchange = draw;
   $('view').onpointermove = $('view').onpointerleave = point;
   $('editor').onkeydown = e => {
     if (e.key !== 'Enter' || !(e.ctrlKey || e.metaKey)) return;

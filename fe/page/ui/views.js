@@ -30,9 +30,9 @@ export const views = {
   trace: {title: 'Trace', feeds: ['databases', 'zone'], draw: () => []},
   activity: {
     title: 'Activity', feeds: ['statements', 'slow', 'transactions', 'activity', 'zone'],
-    draw: f => [
+    draw: (f, {cost}) => [
       card('Running statements', 'On all frontends, longest first', shown(f.statements, statements)),
-      card('Slow queries', 'The latest that took long_query_time or more', shown(f.slow, slowQueries)),
+      card('Slow queries', 'Those that took long_query_time or more', shown(f.slow, s => slowQueries(s, cost))),
       card('Transactions', 'Begun and not visible yet', shown(f.transactions, transactions)),
       h('div.columns',
         card('Write-ahead logs', 'One file for each async group', shown(f.activity, wals)),
@@ -189,13 +189,16 @@ const statements = ({items}) => list(items, 'No statement is running.', [
   ['Action', 'action.number', s => h('button.danger', {'data-do': 'askKill', 'data-id': s.Id, 'data-sql': s.Info, 'aria-label': `Kill the statement of connection ${s.Id}`}, 'Kill')],
 ], s => s.Id);
 
-const slowQueries = ({items}) => list(items, 'No frontend remembers a slow query.', [
+const mostSlow = 50;
+
+const slowQueries = ({items}, cost) => list(items.toSorted((x, y) => (y[cost] ?? 0) - (x[cost] ?? 0)).slice(0, mostSlow), 'No frontend remembers a slow query.', [
   ['Statement', 'wide.half', q => lines(beginning(q.statement), q.error && reason('small.dot.bad', q.error))],
   ['Started', 'medium', q => lines(clock(q.start_ms), h('small', `${q.user} at ${q.host}`))],
-  ['Rows', 'number', q => count(q.rows ?? 0)],
-  ['Took', 'number', q => duration(q.ms ?? 0)],
+  ['Read', 'number', q => lines(bytes(q.scan_bytes ?? 0), h('small', `${short(q.scan_rows ?? 0)} rows`))],
+  ['CPU, memory', 'number', q => lines(duration(q.cpu_ms ?? 0), h('small', bytes(q.peak_bytes ?? 0)))],
+  ['Took', 'number', q => lines(duration(q.ms ?? 0), q.queue_ms > 0 && h('small', `${duration(q.queue_ms)} queued`))],
   ['Action', 'action.number', q => h('button', {
-    'data-do': 'slowQuery', 'data-sql': q.statement, 'data-db': q.db ?? '', 'data-note': `${duration(q.ms ?? 0)} on frontend ${q.frontend}`, 'aria-label': `Show query ${q.id}`,
+    'data-do': 'slowQuery', 'data-sql': q.statement, 'data-db': q.db ?? '', 'data-note': `${counted(q.rows ?? 0, 'row')} in ${duration(q.ms ?? 0)} on frontend ${q.frontend}`, 'aria-label': `Show query ${q.id}`,
   }, 'Show')],
 ], q => q.id);
 

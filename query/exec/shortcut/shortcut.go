@@ -30,6 +30,8 @@ type Source struct {
 	Pin func(context.Context, []*bepb.ScanTablet) ([]*storage.Snapshot, error)
 	// Filter runs the shortcut's filter on rows of some columns.
 	Filter func(context.Context, []value.Column, *block.Block) (*block.Block, error)
+	// Measure is duck.Measure.
+	Measure func(context.Context) (done func())
 	// Logger takes the stack of a panic.
 	Logger *slog.Logger
 }

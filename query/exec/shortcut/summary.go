@@ -241,6 +241,7 @@ func (s *summary) reduce(ctx context.Context, units []*tablescan.Unit) error {
 	for i, u := range slices.Backward(units) {
 		read := func() (err error) {
 			defer doriserr.Catch(s.Logger, &err)
+			defer s.Measure(ctx)()
 			return s.reducers[i].reduce(ctx, u)
 		}
 		if i > 0 {

@@ -42,6 +42,7 @@ func (r *run) tally(ctx context.Context, s *bepb.Summary) error {
 		*c = counter{key: int(s.Keys[0]), reader: r.Scan.NewReader(), groups: newTextNumbers(r.Scan.Columns[s.Keys[0]].Type), rows: block.New(value.Types(r.Scan.Columns))}
 		count := func() (err error) {
 			defer doriserr.Catch(r.Logger, &err)
+			defer r.Measure(ctx)()
 			for err == nil && len(c.counts) <= fewGroups+r.openRows/groupRows && c.size() <= maxBytes/len(counters) {
 				n := int(taken.Add(1))
 				if n > len(units) {
