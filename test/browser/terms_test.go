@@ -36,6 +36,12 @@ func TestLevelsAreCounted(t *testing.T) {
 		b.search("level:error -level:info", tt.found)
 	}
 
+	c.exec(`CREATE TABLE shop.fixed (time DATETIME, message STRING, log STRUCT<origin:STRUCT<line:INT, severity:INT>, level:STRING>);
+		INSERT INTO shop.fixed VALUES ('2025-03-04', 'a', named_struct('origin', NULL, 'level', 'error')), ('2025-03-04', 'b', NULL)`)
+	b.visit("db", "shop", "table", "fixed", "range", "all")
+	b.found(" 2 lines .* 1 error")
+	b.search("level:error", " 1 line ")
+
 	// A field with more values than an answer has rows.
 	c.exec(`INSERT INTO shop.t0 SELECT '2025-03-04', 'odd', json_object('level', number + 100) FROM numbers('number' = '11000')`)
 	b.visit("db", "shop", "table", "t0", "range", "all")

@@ -19,14 +19,25 @@ const pathsOf = (name, depth = mostDepth) => [[name], ...[...name.matchAll(/\./g
   pathsOf(name.slice(index + 1), depth - 1).map(rest => [name.slice(0, index), ...rest]))];
 
 /**
+ * mayHave reports whether values of a type can have a member at a path. A STRUCT counts only with its own fields, since SQL refuses others.
+ * @type {(type: string, path: string[]) => boolean}
+ */
+function mayHave(type, path) {
+  if (/^(variant|json)/i.test(type)) return true;
+  if (!/^struct</i.test(type)) return path.length === 1 && /^map<(text|string|varchar)/i.test(type);
+  let fields = type.slice('struct<'.length, -1);
+  while (/<[^<>]*>/.test(fields)) fields = fields.replace(/<[^<>]*>/g, '');
+  return path.length === 1 && `,${fields}`.includes(`,${path[0]}:`);
+}
+
+/**
  * placesOf lists the columns with some names, and then the attributes that could have them.
  * @type {(columns: import('./requests.js').Column[], names: string[]) => Place[]}
  */
 export function placesOf(columns, names) {
   const own = names.flatMap(name => columns.filter(c => c.name.toLowerCase() === name.toLowerCase()).map(c => ({name, field: c.name, nested: isDocument(c.type)})));
-  const documents = columns.filter(c => /^(variant|json|map<(text|string|varchar))/i.test(c.type));
-  const members = names.flatMap(name => documents.flatMap(({name: column, type}) =>
-    pathsOf(name.startsWith(`${column}.`) ? name.slice(column.length + 1) : name, /^map/i.test(type) ? 1 : mostDepth).map(path => ({name, field: nameOf({column, path})}))));
+  const members = names.flatMap(name => columns.flatMap(({name: column, type}) =>
+    pathsOf(name.startsWith(`${column}.`) ? name.slice(column.length + 1) : name).filter(path => mayHave(type, path)).map(path => ({name, field: nameOf({column, path})}))));
   return [...own, ...members].filter((place, i, all) => all.findIndex(other => other.field === place.field) === i);
 }
 
