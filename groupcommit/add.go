@@ -33,6 +33,9 @@ func (m *Manager) Add(ctx context.Context, l *Load) (Ack, error) {
 	if l.bytes() > int64(l.Table.Props.GroupCommitDataBytes) {
 		return m.AddAlone(ctx, l, nil)
 	}
+	if ack, answered, err := t.commitAtOnce(ctx, l); answered {
+		return ack, err
+	}
 	for {
 		if err := t.admitLoad(ctx, l); err != nil {
 			return Ack{}, err

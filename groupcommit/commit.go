@@ -86,7 +86,7 @@ func (b *batch) run() {
 	}
 	b.blk = b.mergeRepeats(&b.tokens, b.blk)
 	b.rows = int64(b.blk.Rows())
-	if ended := b.draft != nil && b.commitDraft(); ended {
+	if ended := b.draft != nil && b.commitDraft(b.t.m.ctx, true); ended {
 		return
 	}
 	b.commit(b.t.m.ctx, func(ctx context.Context) (Written, error) {

@@ -42,6 +42,9 @@ func (b *commitBudget) wait(now, lastLoad time.Time, pause time.Duration) time.D
 	return min(regular, borrowed)
 }
 
+// allows reports whether the table may commit now without a loan.
+func (b *commitBudget) allows(now time.Time) bool { return !b.spentUntil.After(now.Add(savedShare)) }
+
 // spend counts a seal. One that did not wait for the budget, as that of a full group, does not add to the next group's pause.
 func (b *commitBudget) spend(now time.Time, pause time.Duration, reason SealReason) {
 	ahead := max(b.spentUntil.Sub(now), 0)

@@ -13,7 +13,8 @@
 // takes loads (queue.go), then a batch that is committed (commit.go). An async one that
 // cannot be committed is parked until its replay (replay.go), and so are those whose
 // WALs a start finds (recover.go). What its loads wait for stays the same group
-// (group.go). A sync group with an automatic interval needs no opening (draft.go).
+// (group.go). A sync group with an automatic interval needs no opening (draft.go), and an async
+// load into a quiet table no WAL (atonce.go).
 //
 // The WAL of an async group may have a second copy on another backend. mirror.go is the side
 // of the origin, copies.go that of the witness, and holder.go what both do with a closed file.
@@ -28,7 +29,7 @@
 // Each names the test that fails without it.
 //
 //  1. No acknowledged row is lost. An async load is answered after the fsync of
-//     its record, a sync one after VISIBLE, and a group with acknowledged rows is
+//     its record or its commit, a sync one after VISIBLE, and a group with acknowledged rows is
 //     committed sooner or later, never aborted: TestCrashAtEveryFileOperation,
 //     TestFailedCommitIsReplayed, TestWALErrorCommitsFromMemory.
 //  2. No request's rows come twice. A request id that is known is answered from

@@ -78,12 +78,17 @@ func (t *table) addDraft(l *Load, k key, now time.Time) bool {
 	if !ok {
 		return false
 	}
+	t.addSpare(k, &batch{group: t.newDraft(l.Table, madeFSM)}, now.Add(minLifetime))
+	return true
+}
+
+// newDraft is newGroup for a draft. t.mu is held.
+func (t *table) newDraft(tb *meta.Table, madeFSM int64) *group {
 	d := &draft{Draft: txn.Draft{MadeFSM: madeFSM}, begun: make(chan struct{})}
 	_, _ = io.ReadFull(t.m.opts.Rand, d.GroupID[:]) // does not fail, see Options
-	g := t.newGroup(l.Table, false, txn.GroupLabel(d.GroupID))
+	g := t.newGroup(tb, false, txn.GroupLabel(d.GroupID))
 	g.draft = d
-	t.addSpare(k, &batch{group: g}, now.Add(minLifetime))
-	return true
+	return g
 }
 
 func (t *table) mayDraft(tb *meta.Table) (nowFSM int64, ok bool) {
@@ -134,10 +139,10 @@ func (g *group) unknown() error {
 }
 
 // commitDraft reports whether the group has ended. If it has not, it has an ordinary transaction now, under which
-// its rows must be written again.
-func (b *batch) commitDraft() (ended bool) {
+// its rows must be written again. ctx bounds the draft, but not the begin that follows a failure.
+func (b *batch) commitDraft(ctx context.Context, awaitVisible bool) (ended bool) {
 	m := b.t.m
-	tx, out, err := m.opts.Drafts.CommitGroup(m.ctx, b.draft.Draft, b.tbl, b.blk, cmp.Or(b.tokens.claim(), &txn.Claim{}).Derived)
+	tx, out, err := m.opts.Drafts.CommitGroup(ctx, b.draft.Draft, b.tbl, b.blk, cmp.Or(b.tokens.claim(), &txn.Claim{}).Derived)
 	if err != nil {
 		out.State = txn.Committed
 		if tx, err = b.beginAfter(DraftFailure(err, b.draft.MadeFSM)); err != nil {
@@ -152,7 +157,7 @@ func (b *batch) commitDraft() (ended bool) {
 		return false
 	}
 	b.free(b.t)
-	if out.State != txn.Visible { // a repeated commit only waits
+	if awaitVisible && out.State != txn.Visible { // a repeated commit only waits
 		ctx, cancel := context.WithTimeout(m.ctx, m.opts.CommitTimeout)
 		defer cancel()
 		if later, err := m.sink.Commit(ctx, tx, nil, b.rows); err == nil {

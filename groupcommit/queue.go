@@ -102,10 +102,7 @@ func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
 		q.blk, q.room = q.t.m.blockPool.take(q.tbl)
 	}
 	before := q.blk.Rows()
-	rest, err := q.copyRows(l)
-	if err == nil && (len(rest) != 0 || q.blk.Rows()-before != l.Rows) {
-		err = fmt.Errorf("%d rows and %d more bytes where %d rows were promised", q.blk.Rows()-before, len(rest), l.Rows)
-	}
+	err := q.copyRows(q.t.m, l)
 	var p *wal.Pending
 	if err == nil && q.log != nil {
 		p, err = q.enqueue(l, before)
@@ -187,21 +184,32 @@ func (q *queue) enqueue(l *Load, first int) (*wal.Pending, error) {
 }
 
 // copyRows adds a load's rows to the block; after an error some may be there.
-func (q *queue) copyRows(l *Load) (rest []byte, err error) {
-	defer doriserr.Catch(q.t.m.log, &err)
+func (h *held) copyRows(m *Manager, l *Load) (err error) {
+	defer doriserr.Catch(m.log, &err)
+	before := h.blk.Rows()
+	var rest []byte
 	if l.Block == nil {
-		return block.DecodeAppend(q.blk, l.Encoded)
+		rest, err = block.DecodeAppend(h.blk, l.Encoded)
+	} else {
+		err = h.copyBlock(l)
 	}
-	if l.Block.NumCols() != q.blk.NumCols() {
-		return nil, fmt.Errorf("%d columns where the group has %d", l.Block.NumCols(), q.blk.NumCols())
+	if err == nil && (len(rest) != 0 || h.blk.Rows()-before != l.Rows) {
+		err = fmt.Errorf("%d rows and %d more bytes where %d rows were promised", h.blk.Rows()-before, len(rest), l.Rows)
 	}
-	for i := range q.blk.NumCols() {
-		if c, got := q.blk.Col(i), l.Block.Col(i).Type(); got != c.Type() {
-			return nil, fmt.Errorf("column %d is a %s where the group has a %s", i, got, c.Type())
+	return err
+}
+
+func (h *held) copyBlock(l *Load) error {
+	if l.Block.NumCols() != h.blk.NumCols() {
+		return fmt.Errorf("%d columns where the group has %d", l.Block.NumCols(), h.blk.NumCols())
+	}
+	for i := range h.blk.NumCols() {
+		if c, got := h.blk.Col(i), l.Block.Col(i).Type(); got != c.Type() {
+			return fmt.Errorf("column %d is a %s where the group has a %s", i, got, c.Type())
 		} else if !c.Fits(int(l.bytes())) {
-			return nil, block.ErrFull
+			return block.ErrFull
 		}
 	}
-	q.blk.AppendBlock(l.Block)
-	return nil, nil
+	h.blk.AppendBlock(l.Block)
+	return nil
 }

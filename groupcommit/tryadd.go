@@ -11,7 +11,10 @@ func (m *Manager) TryAdd(l *Load) (j Joined, ok bool) {
 		return Joined{}, false
 	}
 	t := m.table(l.Table.DBID, l.Table.ID, l.Table.Name)
-	if !t.admitted.Load() || l.bytes() >= m.wals.Available()/10*8 || !t.tryAdmitLoad(l) {
+	t.mu.Lock()
+	_, atOnce := t.mayCommitAtOnce(l)
+	t.mu.Unlock()
+	if atOnce || !t.admitted.Load() || l.bytes() >= m.wals.Available()/10*8 || !t.tryAdmitLoad(l) {
 		return Joined{}, false
 	}
 	in, wait, err := t.tryJoin(l, true)

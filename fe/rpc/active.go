@@ -58,6 +58,11 @@ func (a *activeTables) add(t *meta.Table, group *txn.Txn, bytes int64, now time.
 		}
 		a.work.AddRate(t.ID, bytes+rowWork*group.LoadedRows, spreadWork, over, now)
 	}
+	a.count(t, group, now)
+}
+
+// count notes the commit of a group that may use the budget of commits.
+func (a *activeTables) count(t *meta.Table, group *txn.Txn, now time.Time) {
 	if !t.AutoInterval() {
 		return
 	}

@@ -90,6 +90,8 @@ func (s *Server) notePressure(t *txn.Txn, bytes int64) {
 	s.pressure.Add(table.ID, bytes, int32(table.GroupInterval().Milliseconds()), table.Props.GroupCommitDataBytes, now)
 	if t.Group != nil && t.Group.Async {
 		s.active.add(table, t, bytes, now)
+	} else if t.Group != nil && t.DraftID != 0 { // it may stand for an async group
+		s.active.count(table, t, now)
 	}
 }
 

@@ -11,6 +11,7 @@ var tokenMutations = []mutation{
 	{"derived-tokens: and so does its replay", "groupcommit/replay.go", `rows = p.mergeRepeats(&tokens, rows)`, ``, "groupcommit", "TestTriesInOneGroup"},
 	{"derived-tokens: a DELETE is a removal", "meta/command_txn.go", `s.noteDeletions(res.Txn, c)`, ``, "test/testcluster", "TestRetriedDirectWrites"},
 	{"derived-tokens: so is a lost partition", "meta/token.go", `if old == nil ||`, `if true ||`, "meta", "TestRemovals"},
+	{"loads-without-a-wal: a slow draft gives way to a group", "groupcommit/atonce.go", `b.commitDraft(ctx, false)`, `b.commitDraft(context.WithoutCancel(ctx), false)`, "test/sim", "TestAQuietTableNeedsAWALOnlyIfItsCommitFails"},
 	{"derived-tokens: a recovered partition is not lost", "meta/command_partition.go", `s.book.NoteRecovery(t.ID, d.Until, joinedSpans(&p))`, ``, "test/testcluster", "TestRetriedDirectWrites"},
 	{"derived-tokens: it follows an open group", "meta/txn/removal.go", ` || r.Epoch > tableEpoch`, ``, "meta", "TestRemovals"},
 	{"derived-tokens: and outlives the tokens", "meta/txn/window.go", `kind == removedRows &&`, `false &&`, "meta", "TestRemovals"},

@@ -86,6 +86,7 @@ func (c *cluster) commitsOf(names ...string) commitLog {
 
 // backendOf writes the value 0 to a measurement, and returns the backend that takes its loads, and another one.
 func (c *cluster) backendOf(name string) (owner, other *node) {
+	c.forceWAL()
 	c.client().mustSendLines(c.be[0], name+" n=0i")
 	c.until(time.Second, "a group of "+name+" is open", func() bool {
 		c.view(func(st *meta.State) {
@@ -388,7 +389,7 @@ func TestAReplayRestoresRemovedRows(t *testing.T) {
 		cl.mustExec("ALTER TABLE d.m DROP PARTITION p19700102000000")
 		time.Sleep(10 * time.Second)
 		owner := c.commitsOf("m").last
-		c.before(1, event{kind: request, node: owner, name: commitService}, func(o *op) {
+		c.before(2, event{kind: request, node: owner, name: commitService}, func(o *op) { // the first is that of a draft, which is refused
 			o.lose()
 			owner.kill()
 		})
