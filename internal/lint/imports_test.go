@@ -115,7 +115,7 @@ func TestEnginesHaveOneDoor(t *testing.T) {
 // Linking DuckDB takes seconds for each test binary, and again under the race detector.
 func TestFewTestsLinkDuckDB(t *testing.T) {
 	effort.Needs(t, effort.Broad)
-	allowed := strings.Fields(`be client/sniff cmd/dorisgo docs fe fe/change fe/exec fe/page query/duck query/exec query/files query/program
+	allowed := strings.Fields(`be client/sniff cmd/dorisgo docs fe fe/change fe/exec fe/page internal/migrate query/duck query/exec query/files query/program
 		standalone storage/export test/randtest test/sim test/sqltest test/testcluster`)
 	const format = `{{range .Deps}}{{if eq . "github.com/duckdb/duckdb-go-bindings"}}{{$.ImportPath}}{{end}}{{end}}`
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-test", "-f", format, "dorisgo/...").Output()
