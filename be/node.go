@@ -544,7 +544,7 @@ func (n *Node) serve() error {
 	n.Metrics.Summaries = x.Summaries.Stats
 	server := &berpc.Server{
 		Engine: n.Engine, Logger: n.log, WALs: n.WALs, Loads: n.loads, History: n.History, Fetch: peers.Fetch, Files: n.files,
-		GroupCommit: n.Groups, Catalog: n.Catalog, RemoveGone: n.removeGone, Index: n.buildIndex, Resource: n.useResource, Pins: n.Pins, Kafka: n.kafka,
+		GroupCommit: n.Groups, Catalog: n.Catalog, RemoveGone: n.removeGone, Index: n.buildIndex, PurgeDisks: n.purge, Resource: n.useResource, Pins: n.Pins, Kafka: n.kafka,
 		Exec: n.executor, Uploads: share.NewQueue(backup.AllUploads), PublishHelpers: runtime.GOMAXPROCS(0), Stopping: n.stopping, Vitals: n.vitals.Load, Stuck: n.stuck,
 	}
 	server.FenceBefore(n.identity.MetaEpoch, n.term)

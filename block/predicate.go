@@ -3,6 +3,7 @@ package block
 import (
 	"cmp"
 	"encoding/binary"
+	"hash/crc32"
 	"slices"
 	"sort"
 	"strconv"
@@ -26,6 +27,8 @@ const (
 	// Paired follows an In, and has a value for each of that term's, which may then repeat. A row passes
 	// if its values in the two columns are one of those pairs, which are in ascending order.
 	Paired
+	// Hashed is an In whose Values are INTs, the hashes of the column's values. No rowset has it.
+	Hashed
 )
 
 // Term is a test of one column. NULL passes only IsNull.
@@ -61,6 +64,27 @@ func InPairs(first, second value.Column, pairs *Block) Predicate {
 	return Predicate{{Column: first, Op: In, Values: values(0)}, {Column: second, Op: Paired, Values: values(1)}}
 }
 
+// Masked matches all rows that p does, and hardly any others, but has the values of its lists only as hashes.
+func (p Predicate) Masked() Predicate {
+	masked := slices.Clone(p)
+	for i, t := range p {
+		if t.Op != In || i+1 < len(p) && p[i+1].Op == Paired {
+			continue
+		}
+		hashes := New([]value.Type{hashType})
+		for row := range t.Values.Rows() {
+			hashes.Col(0).AppendInt64(hashOf(t.Values.Col(0), row))
+			hashes.EndRow()
+		}
+		masked[i].Op, masked[i].Values = Hashed, hashes.Gather(hashes.SortPermutation([]int{0}))
+	}
+	return masked
+}
+
+var hashType = value.Type{Kind: value.Int}
+
+func hashOf(c *Column, row int) int64 { return int64(int32(crc32.ChecksumIEEE(c.Raw(row)))) }
+
 // compare orders a value of c, which is not NULL, and one of the term's.
 func (t *Term) compare(c *Column, row, i int) int {
 	return value.Compare(c.typ, c.Raw(row), t.Values.Col(0).Raw(i))
@@ -85,6 +109,10 @@ func (t *Term) Passes(c *Column, row int) bool {
 	case In, NotIn:
 		_, found := sort.Find(t.Values.Rows(), compare)
 		return found == (t.Op == In)
+	case Hashed:
+		hash := hashOf(c, row)
+		_, found := sort.Find(t.Values.Rows(), func(i int) int { return cmp.Compare(hash, t.Values.Col(0).Int64(i)) })
+		return found
 	case Less:
 		return compare(0) < 0
 	case LessEqual:
@@ -192,11 +220,14 @@ func DecodePredicate(src []byte) (p Predicate, err error) {
 			t.Column.Type.Of, src = string(rest[:size]), rest[size:]
 		}
 		t.Values = New([]value.Type{t.Column.Type})
+		if t.Op == Hashed {
+			t.Values = New([]value.Type{hashType})
+		}
 		if src, err = DecodeAppend(t.Values, src); err != nil {
 			return nil, err
 		}
 		follows := len(p) > 0 && p[len(p)-1].Op == In && p[len(p)-1].Values.Rows() == t.Values.Rows()
-		if t.Op < In || t.Op > Paired || (t.Values.Rows() == 0) != (t.Op == IsNull || t.Op == NotNull) || t.Op == Paired && !follows {
+		if t.Op < In || t.Op > Hashed || (t.Values.Rows() == 0) != (t.Op == IsNull || t.Op == NotNull) || t.Op == Paired && !follows {
 			return nil, corrupt("a predicate has operator %d with %d values", t.Op, t.Values.Rows())
 		}
 		p = append(p, t)

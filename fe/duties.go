@@ -35,6 +35,7 @@ func (n *Node) duties() []duty {
 		{"cold partitions", n.cooler.Lead},
 		{"schema changes", rewriter.Lead},
 		{"index builds", indexer.Lead},
+		{"purges", n.Admin.Purger.Lead},
 		{"partition recovery", reconciler.Lead},
 		{"raft membership", n.members.Load().Lead},
 		{"backups", n.Admin.Backups.Lead},

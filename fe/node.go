@@ -41,6 +41,7 @@ import (
 	"dorisgo/fe/member"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/partitions"
+	"dorisgo/fe/purge"
 	"dorisgo/fe/reports"
 	"dorisgo/fe/retention"
 	"dorisgo/fe/routineload"
@@ -394,6 +395,7 @@ func (n *Node) wire(members *member.Members) {
 		Catalog: n.catalog, Cluster: n.facts, Changer: n.changer, Backends: n.Backends, Backups: backups, Routines: routines, Settings: cfg.Settings,
 		Limits: cfg.Limits, AwaitAcknowledged: n.dispatch.AwaitAcknowledged, UseResource: n.cooler.Use, ClaimResource: n.cooler.Claim, Logger: n.log,
 		Partitions: n.partitions, Histories: n.Histories, Clock: n.Retention.Clock, RecordCounted: n.Retention.RecordCounted, Stopping: n.router.Stopping,
+		Purger: &purge.Purger{View: n.catalog.View, Call: n.Backends.Purge, Logger: n.log},
 		Abort: func(ctx context.Context, c *meta.FinishTwoPhase) error {
 			_, err := n.txns.Finish(ctx, c, 0)
 			return err

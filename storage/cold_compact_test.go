@@ -350,12 +350,12 @@ func TestAReplacedValueLeavesTheRowStore(t *testing.T) {
 		}
 		upsert(2, append([]int64{secret}, make([]int64, 3000)...)...)
 		upsert(3, 1)
-		for range 2 {
-			check(t, r.Sweep(t.Context()), storage.Purge(t.Context(), r.Engine))
-			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-			check(t, r.Run(ctx))
-			cancel()
-		}
+		ctx, cancel := context.WithCancel(t.Context())
+		stopped := make(chan error)
+		go func() { stopped <- r.Run(ctx) }()
+		check(t, r.Purge(ctx, storage.Purge{Partitions: map[int64]storage.PurgeVersions{r.Replicas()[0].PartitionID: {Through: 3}}}))
+		cancel()
+		check(t, <-stopped)
 		if found := filesWith(t, r.o.FS, "/r1", binary.LittleEndian.AppendUint64(nil, secret)[:7]); found != nil {
 			t.Errorf("it is still in %v", found)
 		}

@@ -192,11 +192,6 @@ func (e *Engine) LostIndexes() (ids []int64) {
 	return ids
 }
 
-// Purge does the daily purge of the first root.
-func Purge(ctx context.Context, e *Engine) error {
-	return (&reclaimer{tablets: &e.tablets, root: e.roots[0]}).purge(ctx)
-}
-
 // CompactPebble flushes and merges the tables of the last root, unless that has failed.
 func CompactPebble(ctx context.Context, e *Engine) error {
 	r := e.roots[len(e.roots)-1]

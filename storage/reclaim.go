@@ -2,13 +2,10 @@ package storage
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"dorisgo/internal/retry"
 	"dorisgo/storage/disk"
-	"dorisgo/storage/pk"
-	"dorisgo/storage/tablet"
 )
 
 const (
@@ -61,18 +58,8 @@ func (r *reclaimer) reclaim(ctx context.Context) error {
 	return err
 }
 
-// purge includes the key indexes and row stores of cold tablets, where no later write would cause a compaction.
 func (r *reclaimer) purge(ctx context.Context) error {
-	var indexes []int64
-	for _, t := range r.tablets.sorted() {
-		if live := t.Live(); t.Root == r.root && tablet.AnyCold(live) && pk.Unique(live[0].Columns) {
-			indexes = append(indexes, t.TabletID)
-			if runs := t.Index().Runs; runs != nil && slices.ContainsFunc(live, func(rs *tablet.Rowset) bool { return pk.HasRowStore(rs.Columns) }) {
-				runs.Purge(0)
-			}
-		}
-	}
-	done, err := r.root.Purge(ctx, indexes, rests(ctx))
+	done, err := r.root.Purge(ctx, rests(ctx))
 	if done {
 		r.purgedAt = time.Now()
 	}

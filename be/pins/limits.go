@@ -153,6 +153,19 @@ func (r *Registry) sweep() {
 	}
 }
 
+// EndRetired ends the pins of a table whose files only they keep.
+func (r *Registry) EndRetired(tableID int64) {
+	r.mu.Lock()
+	defer r.unlock()
+	for _, h := range r.tables[tableID] {
+		for _, p := range h.pins {
+			if p.handle.Retired() {
+				r.end(p)
+			}
+		}
+	}
+}
+
 // forget removes what is left of a user without pins. r.mu is held.
 func (r *Registry) forget(a *account, now time.Time) {
 	for id, h := range a.holders {

@@ -67,6 +67,8 @@ type Server struct {
 	Copy func(context.Context, *bepb.CopyTabletRequest) error
 	// Index runs BuildIndex.
 	Index func(context.Context, *bepb.BuildIndexRequest) error
+	// PurgeDisks runs Purge.
+	PurgeDisks func(context.Context, *bepb.PurgeRequest) error
 	// Resource runs UseResource.
 	Resource func(context.Context, *bepb.ResourceRequest) (*bepb.ResourceReply, error)
 	// Stopping ends the calls that wait for S3, or else a graceful stop would wait for them.
@@ -118,6 +120,11 @@ func (s *Server) CopyTablet(ctx context.Context, r *bepb.CopyTabletRequest) (*be
 // BuildIndex implements bepb.BackendServer. It changes no row, so any leader may ask.
 func (s *Server) BuildIndex(ctx context.Context, r *bepb.BuildIndexRequest) (*bepb.BuildIndexReply, error) {
 	return &bepb.BuildIndexReply{}, doriserr.ToStatus(s.Index(ctx, r))
+}
+
+// Purge implements bepb.BackendServer. It changes no row, so any frontend may ask.
+func (s *Server) Purge(ctx context.Context, r *bepb.PurgeRequest) (*bepb.PurgeReply, error) {
+	return &bepb.PurgeReply{}, doriserr.ToStatus(s.PurgeDisks(ctx, r))
 }
 
 // Register makes a server offer what s does.

@@ -14,6 +14,7 @@ import (
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/history"
 	"dorisgo/fe/partitions"
+	"dorisgo/fe/purge"
 	"dorisgo/fe/routineload"
 	"dorisgo/fe/upkeep"
 	"dorisgo/fe/wallclock"
@@ -41,6 +42,7 @@ type Server struct {
 	Backends   Backends
 	Backups    *backup.Jobs
 	Routines   *routineload.Jobs
+	Purger     *purge.Purger
 	Settings   Settings
 	// Limits reads the configuration, which may change at any time.
 	Limits func() Limits
@@ -88,6 +90,8 @@ func (s *request) run(ctx context.Context, stmt ddl.Statement, sql string) error
 		return s.setProperties(ctx, st)
 	case *ddl.AlterTable:
 		return s.alterDefinition(ctx, st)
+	case *ddl.AdminCompactTable:
+		return s.compactTable(ctx, st)
 	case *ddl.AdminCleanTrash:
 		return s.cleanTrash(ctx, st)
 	case *ddl.CreateRepository, *ddl.DropRepository, *ddl.DropSnapshot, *ddl.Backup, *ddl.GlobalBackup, *ddl.CancelBackup:

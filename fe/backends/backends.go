@@ -339,6 +339,12 @@ func (b *Backends) BuildIndex(ctx context.Context, be *meta.Backend, r *bepb.Bui
 	return err
 }
 
+// Purge has a BE remove deleted and replaced values from its disks.
+func (b *Backends) Purge(ctx context.Context, be *meta.Backend, r *bepb.PurgeRequest) error {
+	_, err := call(ctx, b, be, bepb.BackendClient.Purge, r)
+	return err
+}
+
 // MeasureTablet asks a BE what a replica holds.
 func (b *Backends) MeasureTablet(ctx context.Context, be *meta.Backend, r *bepb.MeasureTabletRequest) (*bepb.MeasureTabletReply, error) {
 	return call(ctx, b, be, bepb.BackendClient.MeasureTablet, r)

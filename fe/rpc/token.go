@@ -3,6 +3,7 @@ package rpc
 import (
 	"context"
 
+	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -55,14 +56,16 @@ func (s *Server) taken(r *fepb.CommitRequest, c *txn.Claim) (*fepb.CommitReply, 
 	return reply, nil
 }
 
-// deletions keeps predicates out of the log if the FSM would not keep them.
+// deletions keeps predicates out of the log if the FSM would not keep them, and masks the others, whose values may be what the DELETE erases.
 func deletions(in []*fepb.Deletion) (out []meta.Deletion) {
 	size := 0
 	for _, d := range in {
 		next := meta.Deletion{TableID: d.TableId}
-		size += len(d.Predicate)
+		p, _ := block.DecodePredicate(d.Predicate) // nil after an error, which matches all rows
+		masked := block.AppendPredicate(nil, p.Masked())
+		size += len(masked)
 		if size <= txn.MaxRemovalBytes {
-			next.Predicate = d.Predicate
+			next.Predicate = masked
 		}
 		out = append(out, next)
 	}

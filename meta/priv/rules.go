@@ -127,6 +127,7 @@ var rules = []Rule{
 	{"ALTER SYSTEM", cluster, []Privilege{Node}},
 	{"ADMIN SET CONFIG", cluster, []Privilege{Admin}},
 	{"ADMIN CLEAN TRASH", cluster, []Privilege{Admin}},
+	{"ADMIN COMPACT TABLE", cluster, []Privilege{Admin}},
 	{"ADMIN CONFIRM CLOCK", cluster, []Privilege{Admin}},
 	{"ADMIN CHECK TABLET", cluster, []Privilege{Admin}},
 	{"ADMIN REPAIR TABLE", cluster, []Privilege{Admin}}, // also to cancel it

@@ -171,6 +171,16 @@ func (b *Book) ageDeletes(tableID int64, pc *PartitionCommit) int64 {
 	return d.Forgotten
 }
 
+// LowestRank is the lowest version that a later commit into a partition of an ordered table can count as. The partition must exist.
+func (b *Book) LowestRank(tableID, partitionID, committed int64) int64 {
+	for _, g := range b.uncommitted(tableID) {
+		if v := g.CountsAs(partitionID); v != 0 {
+			committed = min(committed, v)
+		}
+	}
+	return max(committed, b.Forgotten(partitionID))
+}
+
 // Forgotten is Deletes.Forgotten of a partition, which must exist.
 func (b *Book) Forgotten(partitionID int64) int64 { return b.part(partitionID).deletes.Forgotten }
 

@@ -72,7 +72,7 @@ func (x SalvageRequest_Step) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use SalvageRequest_Step.Descriptor instead.
 func (SalvageRequest_Step) EnumDescriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{53, 0}
+	return file_bepb_be_proto_rawDescGZIP(), []int{56, 0}
 }
 
 type LoadItem struct {
@@ -4053,6 +4053,165 @@ func (*BuildIndexReply) Descriptor() ([]byte, []int) {
 	return file_bepb_be_proto_rawDescGZIP(), []int{50}
 }
 
+type PurgeRequest struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Partitions []*PurgedPartition     `protobuf:"bytes,1,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	// Set if a statement waits, together with all tablets of the partitions.
+	UrgentTableId int64   `protobuf:"varint,2,opt,name=urgent_table_id,json=urgentTableId,proto3" json:"urgent_table_id,omitempty"`
+	TabletIds     []int64 `protobuf:"varint,3,rep,packed,name=tablet_ids,json=tabletIds,proto3" json:"tablet_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PurgeRequest) Reset() {
+	*x = PurgeRequest{}
+	mi := &file_bepb_be_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PurgeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PurgeRequest) ProtoMessage() {}
+
+func (x *PurgeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PurgeRequest.ProtoReflect.Descriptor instead.
+func (*PurgeRequest) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *PurgeRequest) GetPartitions() []*PurgedPartition {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+func (x *PurgeRequest) GetUrgentTableId() int64 {
+	if x != nil {
+		return x.UrgentTableId
+	}
+	return 0
+}
+
+func (x *PurgeRequest) GetTabletIds() []int64 {
+	if x != nil {
+		return x.TabletIds
+	}
+	return nil
+}
+
+type PurgedPartition struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    int64                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	// A committed version.
+	Version int64 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
+	// No later version needs the deletes through this one.
+	Forget        int64 `protobuf:"varint,3,opt,name=forget,proto3" json:"forget,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PurgedPartition) Reset() {
+	*x = PurgedPartition{}
+	mi := &file_bepb_be_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PurgedPartition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PurgedPartition) ProtoMessage() {}
+
+func (x *PurgedPartition) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PurgedPartition.ProtoReflect.Descriptor instead.
+func (*PurgedPartition) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *PurgedPartition) GetId() int64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *PurgedPartition) GetVersion() int64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *PurgedPartition) GetForget() int64 {
+	if x != nil {
+		return x.Forget
+	}
+	return 0
+}
+
+type PurgeReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PurgeReply) Reset() {
+	*x = PurgeReply{}
+	mi := &file_bepb_be_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PurgeReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PurgeReply) ProtoMessage() {}
+
+func (x *PurgeReply) ProtoReflect() protoreflect.Message {
+	mi := &file_bepb_be_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PurgeReply.ProtoReflect.Descriptor instead.
+func (*PurgeReply) Descriptor() ([]byte, []int) {
+	return file_bepb_be_proto_rawDescGZIP(), []int{53}
+}
+
 type DistrustReplicaRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	MetaEpoch     uint64                 `protobuf:"varint,1,opt,name=meta_epoch,json=metaEpoch,proto3" json:"meta_epoch,omitempty"`
@@ -4067,7 +4226,7 @@ type DistrustReplicaRequest struct {
 
 func (x *DistrustReplicaRequest) Reset() {
 	*x = DistrustReplicaRequest{}
-	mi := &file_bepb_be_proto_msgTypes[51]
+	mi := &file_bepb_be_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4079,7 +4238,7 @@ func (x *DistrustReplicaRequest) String() string {
 func (*DistrustReplicaRequest) ProtoMessage() {}
 
 func (x *DistrustReplicaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[51]
+	mi := &file_bepb_be_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4092,7 +4251,7 @@ func (x *DistrustReplicaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DistrustReplicaRequest.ProtoReflect.Descriptor instead.
 func (*DistrustReplicaRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{51}
+	return file_bepb_be_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *DistrustReplicaRequest) GetMetaEpoch() uint64 {
@@ -4145,7 +4304,7 @@ type DistrustReplicaReply struct {
 
 func (x *DistrustReplicaReply) Reset() {
 	*x = DistrustReplicaReply{}
-	mi := &file_bepb_be_proto_msgTypes[52]
+	mi := &file_bepb_be_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4157,7 +4316,7 @@ func (x *DistrustReplicaReply) String() string {
 func (*DistrustReplicaReply) ProtoMessage() {}
 
 func (x *DistrustReplicaReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[52]
+	mi := &file_bepb_be_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4170,7 +4329,7 @@ func (x *DistrustReplicaReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DistrustReplicaReply.ProtoReflect.Descriptor instead.
 func (*DistrustReplicaReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{52}
+	return file_bepb_be_proto_rawDescGZIP(), []int{55}
 }
 
 type SalvageRequest struct {
@@ -4193,7 +4352,7 @@ type SalvageRequest struct {
 
 func (x *SalvageRequest) Reset() {
 	*x = SalvageRequest{}
-	mi := &file_bepb_be_proto_msgTypes[53]
+	mi := &file_bepb_be_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4205,7 +4364,7 @@ func (x *SalvageRequest) String() string {
 func (*SalvageRequest) ProtoMessage() {}
 
 func (x *SalvageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[53]
+	mi := &file_bepb_be_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4218,7 +4377,7 @@ func (x *SalvageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SalvageRequest.ProtoReflect.Descriptor instead.
 func (*SalvageRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{53}
+	return file_bepb_be_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SalvageRequest) GetPartitionId() int64 {
@@ -4296,7 +4455,7 @@ type SalvageReply struct {
 
 func (x *SalvageReply) Reset() {
 	*x = SalvageReply{}
-	mi := &file_bepb_be_proto_msgTypes[54]
+	mi := &file_bepb_be_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4308,7 +4467,7 @@ func (x *SalvageReply) String() string {
 func (*SalvageReply) ProtoMessage() {}
 
 func (x *SalvageReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[54]
+	mi := &file_bepb_be_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4321,7 +4480,7 @@ func (x *SalvageReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SalvageReply.ProtoReflect.Descriptor instead.
 func (*SalvageReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{54}
+	return file_bepb_be_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SalvageReply) GetLost() []*LostRowset {
@@ -4363,7 +4522,7 @@ type LostRowset struct {
 
 func (x *LostRowset) Reset() {
 	*x = LostRowset{}
-	mi := &file_bepb_be_proto_msgTypes[55]
+	mi := &file_bepb_be_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4375,7 +4534,7 @@ func (x *LostRowset) String() string {
 func (*LostRowset) ProtoMessage() {}
 
 func (x *LostRowset) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[55]
+	mi := &file_bepb_be_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4388,7 +4547,7 @@ func (x *LostRowset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostRowset.ProtoReflect.Descriptor instead.
 func (*LostRowset) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{55}
+	return file_bepb_be_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *LostRowset) GetPath() string {
@@ -4472,7 +4631,7 @@ type ScanTablet struct {
 
 func (x *ScanTablet) Reset() {
 	*x = ScanTablet{}
-	mi := &file_bepb_be_proto_msgTypes[56]
+	mi := &file_bepb_be_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4484,7 +4643,7 @@ func (x *ScanTablet) String() string {
 func (*ScanTablet) ProtoMessage() {}
 
 func (x *ScanTablet) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[56]
+	mi := &file_bepb_be_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4497,7 +4656,7 @@ func (x *ScanTablet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScanTablet.ProtoReflect.Descriptor instead.
 func (*ScanTablet) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{56}
+	return file_bepb_be_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ScanTablet) GetPartitionId() int64 {
@@ -4566,7 +4725,7 @@ type PinFilesRequest struct {
 
 func (x *PinFilesRequest) Reset() {
 	*x = PinFilesRequest{}
-	mi := &file_bepb_be_proto_msgTypes[57]
+	mi := &file_bepb_be_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4578,7 +4737,7 @@ func (x *PinFilesRequest) String() string {
 func (*PinFilesRequest) ProtoMessage() {}
 
 func (x *PinFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[57]
+	mi := &file_bepb_be_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4591,7 +4750,7 @@ func (x *PinFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinFilesRequest.ProtoReflect.Descriptor instead.
 func (*PinFilesRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{57}
+	return file_bepb_be_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *PinFilesRequest) GetUser() string {
@@ -4648,7 +4807,7 @@ type LookupRequest struct {
 
 func (x *LookupRequest) Reset() {
 	*x = LookupRequest{}
-	mi := &file_bepb_be_proto_msgTypes[58]
+	mi := &file_bepb_be_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4660,7 +4819,7 @@ func (x *LookupRequest) String() string {
 func (*LookupRequest) ProtoMessage() {}
 
 func (x *LookupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[58]
+	mi := &file_bepb_be_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4673,7 +4832,7 @@ func (x *LookupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupRequest.ProtoReflect.Descriptor instead.
 func (*LookupRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{58}
+	return file_bepb_be_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *LookupRequest) GetReads() []*TableLookup {
@@ -4709,7 +4868,7 @@ type TableLookup struct {
 
 func (x *TableLookup) Reset() {
 	*x = TableLookup{}
-	mi := &file_bepb_be_proto_msgTypes[59]
+	mi := &file_bepb_be_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4721,7 +4880,7 @@ func (x *TableLookup) String() string {
 func (*TableLookup) ProtoMessage() {}
 
 func (x *TableLookup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[59]
+	mi := &file_bepb_be_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4734,7 +4893,7 @@ func (x *TableLookup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableLookup.ProtoReflect.Descriptor instead.
 func (*TableLookup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{59}
+	return file_bepb_be_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *TableLookup) GetColumns() []*ColumnDesc {
@@ -4803,7 +4962,7 @@ type TabletLookup struct {
 
 func (x *TabletLookup) Reset() {
 	*x = TabletLookup{}
-	mi := &file_bepb_be_proto_msgTypes[60]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4815,7 +4974,7 @@ func (x *TabletLookup) String() string {
 func (*TabletLookup) ProtoMessage() {}
 
 func (x *TabletLookup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[60]
+	mi := &file_bepb_be_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4828,7 +4987,7 @@ func (x *TabletLookup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TabletLookup.ProtoReflect.Descriptor instead.
 func (*TabletLookup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{60}
+	return file_bepb_be_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *TabletLookup) GetTablet() *ScanTablet {
@@ -4854,7 +5013,7 @@ type LookupReply struct {
 
 func (x *LookupReply) Reset() {
 	*x = LookupReply{}
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4866,7 +5025,7 @@ func (x *LookupReply) String() string {
 func (*LookupReply) ProtoMessage() {}
 
 func (x *LookupReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[61]
+	mi := &file_bepb_be_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4879,7 +5038,7 @@ func (x *LookupReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupReply.ProtoReflect.Descriptor instead.
 func (*LookupReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{61}
+	return file_bepb_be_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *LookupReply) GetReads() []*LookupRows {
@@ -4900,7 +5059,7 @@ type LookupRows struct {
 
 func (x *LookupRows) Reset() {
 	*x = LookupRows{}
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4912,7 +5071,7 @@ func (x *LookupRows) String() string {
 func (*LookupRows) ProtoMessage() {}
 
 func (x *LookupRows) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[62]
+	mi := &file_bepb_be_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4925,7 +5084,7 @@ func (x *LookupRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookupRows.ProtoReflect.Descriptor instead.
 func (*LookupRows) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{62}
+	return file_bepb_be_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *LookupRows) GetBlocks() []byte {
@@ -4981,7 +5140,7 @@ type QueryTable struct {
 
 func (x *QueryTable) Reset() {
 	*x = QueryTable{}
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4993,7 +5152,7 @@ func (x *QueryTable) String() string {
 func (*QueryTable) ProtoMessage() {}
 
 func (x *QueryTable) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[63]
+	mi := &file_bepb_be_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5006,7 +5165,7 @@ func (x *QueryTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryTable.ProtoReflect.Descriptor instead.
 func (*QueryTable) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{63}
+	return file_bepb_be_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *QueryTable) GetName() string {
@@ -5140,7 +5299,7 @@ type Prefilter struct {
 
 func (x *Prefilter) Reset() {
 	*x = Prefilter{}
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5152,7 +5311,7 @@ func (x *Prefilter) String() string {
 func (*Prefilter) ProtoMessage() {}
 
 func (x *Prefilter) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[64]
+	mi := &file_bepb_be_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5165,7 +5324,7 @@ func (x *Prefilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Prefilter.ProtoReflect.Descriptor instead.
 func (*Prefilter) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{64}
+	return file_bepb_be_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Prefilter) GetSql() string {
@@ -5193,7 +5352,7 @@ type PathTest struct {
 
 func (x *PathTest) Reset() {
 	*x = PathTest{}
-	mi := &file_bepb_be_proto_msgTypes[65]
+	mi := &file_bepb_be_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5205,7 +5364,7 @@ func (x *PathTest) String() string {
 func (*PathTest) ProtoMessage() {}
 
 func (x *PathTest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[65]
+	mi := &file_bepb_be_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5218,7 +5377,7 @@ func (x *PathTest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PathTest.ProtoReflect.Descriptor instead.
 func (*PathTest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{65}
+	return file_bepb_be_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *PathTest) GetKind() uint32 {
@@ -5246,7 +5405,7 @@ type ColumnPattern struct {
 
 func (x *ColumnPattern) Reset() {
 	*x = ColumnPattern{}
-	mi := &file_bepb_be_proto_msgTypes[66]
+	mi := &file_bepb_be_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5258,7 +5417,7 @@ func (x *ColumnPattern) String() string {
 func (*ColumnPattern) ProtoMessage() {}
 
 func (x *ColumnPattern) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[66]
+	mi := &file_bepb_be_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5271,7 +5430,7 @@ func (x *ColumnPattern) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnPattern.ProtoReflect.Descriptor instead.
 func (*ColumnPattern) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{66}
+	return file_bepb_be_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ColumnPattern) GetColumn() int32 {
@@ -5304,7 +5463,7 @@ type ViewMatch struct {
 
 func (x *ViewMatch) Reset() {
 	*x = ViewMatch{}
-	mi := &file_bepb_be_proto_msgTypes[67]
+	mi := &file_bepb_be_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5316,7 +5475,7 @@ func (x *ViewMatch) String() string {
 func (*ViewMatch) ProtoMessage() {}
 
 func (x *ViewMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[67]
+	mi := &file_bepb_be_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5329,7 +5488,7 @@ func (x *ViewMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewMatch.ProtoReflect.Descriptor instead.
 func (*ViewMatch) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{67}
+	return file_bepb_be_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ViewMatch) GetKey() string {
@@ -5372,7 +5531,7 @@ type SqlEdit struct {
 
 func (x *SqlEdit) Reset() {
 	*x = SqlEdit{}
-	mi := &file_bepb_be_proto_msgTypes[68]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5384,7 +5543,7 @@ func (x *SqlEdit) String() string {
 func (*SqlEdit) ProtoMessage() {}
 
 func (x *SqlEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[68]
+	mi := &file_bepb_be_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5397,7 +5556,7 @@ func (x *SqlEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SqlEdit.ProtoReflect.Descriptor instead.
 func (*SqlEdit) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{68}
+	return file_bepb_be_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SqlEdit) GetPos() int32 {
@@ -5434,7 +5593,7 @@ type ColumnDomain struct {
 
 func (x *ColumnDomain) Reset() {
 	*x = ColumnDomain{}
-	mi := &file_bepb_be_proto_msgTypes[69]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5446,7 +5605,7 @@ func (x *ColumnDomain) String() string {
 func (*ColumnDomain) ProtoMessage() {}
 
 func (x *ColumnDomain) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[69]
+	mi := &file_bepb_be_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5459,7 +5618,7 @@ func (x *ColumnDomain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnDomain.ProtoReflect.Descriptor instead.
 func (*ColumnDomain) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{69}
+	return file_bepb_be_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ColumnDomain) GetColumn() int32 {
@@ -5501,7 +5660,7 @@ type Shortcut struct {
 
 func (x *Shortcut) Reset() {
 	*x = Shortcut{}
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5513,7 +5672,7 @@ func (x *Shortcut) String() string {
 func (*Shortcut) ProtoMessage() {}
 
 func (x *Shortcut) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[70]
+	mi := &file_bepb_be_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5526,7 +5685,7 @@ func (x *Shortcut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shortcut.ProtoReflect.Descriptor instead.
 func (*Shortcut) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{70}
+	return file_bepb_be_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *Shortcut) GetFilter() string {
@@ -5585,7 +5744,7 @@ type FirstRows struct {
 
 func (x *FirstRows) Reset() {
 	*x = FirstRows{}
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5597,7 +5756,7 @@ func (x *FirstRows) String() string {
 func (*FirstRows) ProtoMessage() {}
 
 func (x *FirstRows) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[71]
+	mi := &file_bepb_be_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5610,7 +5769,7 @@ func (x *FirstRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FirstRows.ProtoReflect.Descriptor instead.
 func (*FirstRows) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{71}
+	return file_bepb_be_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *FirstRows) GetCount() int64 {
@@ -5688,7 +5847,7 @@ type Summary struct {
 
 func (x *Summary) Reset() {
 	*x = Summary{}
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5700,7 +5859,7 @@ func (x *Summary) String() string {
 func (*Summary) ProtoMessage() {}
 
 func (x *Summary) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[72]
+	mi := &file_bepb_be_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5713,7 +5872,7 @@ func (x *Summary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Summary.ProtoReflect.Descriptor instead.
 func (*Summary) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{72}
+	return file_bepb_be_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Summary) GetKeys() []int32 {
@@ -5771,7 +5930,7 @@ type Extreme struct {
 
 func (x *Extreme) Reset() {
 	*x = Extreme{}
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5783,7 +5942,7 @@ func (x *Extreme) String() string {
 func (*Extreme) ProtoMessage() {}
 
 func (x *Extreme) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[73]
+	mi := &file_bepb_be_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5796,7 +5955,7 @@ func (x *Extreme) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Extreme.ProtoReflect.Descriptor instead.
 func (*Extreme) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{73}
+	return file_bepb_be_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Extreme) GetResult() int32 {
@@ -5835,7 +5994,7 @@ type WordCondition struct {
 
 func (x *WordCondition) Reset() {
 	*x = WordCondition{}
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5847,7 +6006,7 @@ func (x *WordCondition) String() string {
 func (*WordCondition) ProtoMessage() {}
 
 func (x *WordCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[74]
+	mi := &file_bepb_be_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5860,7 +6019,7 @@ func (x *WordCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WordCondition.ProtoReflect.Descriptor instead.
 func (*WordCondition) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{74}
+	return file_bepb_be_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *WordCondition) GetColumn() int32 {
@@ -5919,7 +6078,7 @@ type TextSearch struct {
 
 func (x *TextSearch) Reset() {
 	*x = TextSearch{}
-	mi := &file_bepb_be_proto_msgTypes[75]
+	mi := &file_bepb_be_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5931,7 +6090,7 @@ func (x *TextSearch) String() string {
 func (*TextSearch) ProtoMessage() {}
 
 func (x *TextSearch) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[75]
+	mi := &file_bepb_be_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5944,7 +6103,7 @@ func (x *TextSearch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TextSearch.ProtoReflect.Descriptor instead.
 func (*TextSearch) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{75}
+	return file_bepb_be_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *TextSearch) GetAnalyzer() string {
@@ -5994,7 +6153,7 @@ type SharedQuery struct {
 
 func (x *SharedQuery) Reset() {
 	*x = SharedQuery{}
-	mi := &file_bepb_be_proto_msgTypes[76]
+	mi := &file_bepb_be_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6006,7 +6165,7 @@ func (x *SharedQuery) String() string {
 func (*SharedQuery) ProtoMessage() {}
 
 func (x *SharedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[76]
+	mi := &file_bepb_be_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6019,7 +6178,7 @@ func (x *SharedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedQuery.ProtoReflect.Descriptor instead.
 func (*SharedQuery) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{76}
+	return file_bepb_be_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *SharedQuery) GetName() string {
@@ -6046,7 +6205,7 @@ type QueryPart struct {
 
 func (x *QueryPart) Reset() {
 	*x = QueryPart{}
-	mi := &file_bepb_be_proto_msgTypes[77]
+	mi := &file_bepb_be_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6058,7 +6217,7 @@ func (x *QueryPart) String() string {
 func (*QueryPart) ProtoMessage() {}
 
 func (x *QueryPart) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[77]
+	mi := &file_bepb_be_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6071,7 +6230,7 @@ func (x *QueryPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryPart.ProtoReflect.Descriptor instead.
 func (*QueryPart) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{77}
+	return file_bepb_be_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *QueryPart) GetBackendId() int64 {
@@ -6137,7 +6296,7 @@ type QueryRequest struct {
 
 func (x *QueryRequest) Reset() {
 	*x = QueryRequest{}
-	mi := &file_bepb_be_proto_msgTypes[78]
+	mi := &file_bepb_be_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6149,7 +6308,7 @@ func (x *QueryRequest) String() string {
 func (*QueryRequest) ProtoMessage() {}
 
 func (x *QueryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[78]
+	mi := &file_bepb_be_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6162,7 +6321,7 @@ func (x *QueryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryRequest.ProtoReflect.Descriptor instead.
 func (*QueryRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{78}
+	return file_bepb_be_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *QueryRequest) GetQueryId() string {
@@ -6334,7 +6493,7 @@ type SortedPicks struct {
 
 func (x *SortedPicks) Reset() {
 	*x = SortedPicks{}
-	mi := &file_bepb_be_proto_msgTypes[79]
+	mi := &file_bepb_be_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6346,7 +6505,7 @@ func (x *SortedPicks) String() string {
 func (*SortedPicks) ProtoMessage() {}
 
 func (x *SortedPicks) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[79]
+	mi := &file_bepb_be_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6359,7 +6518,7 @@ func (x *SortedPicks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SortedPicks.ProtoReflect.Descriptor instead.
 func (*SortedPicks) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{79}
+	return file_bepb_be_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *SortedPicks) GetPicks() []int32 {
@@ -6416,7 +6575,7 @@ type FileScan struct {
 
 func (x *FileScan) Reset() {
 	*x = FileScan{}
-	mi := &file_bepb_be_proto_msgTypes[80]
+	mi := &file_bepb_be_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6428,7 +6587,7 @@ func (x *FileScan) String() string {
 func (*FileScan) ProtoMessage() {}
 
 func (x *FileScan) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[80]
+	mi := &file_bepb_be_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6441,7 +6600,7 @@ func (x *FileScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileScan.ProtoReflect.Descriptor instead.
 func (*FileScan) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{80}
+	return file_bepb_be_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *FileScan) GetFunction() string {
@@ -6505,7 +6664,7 @@ type Outfile struct {
 
 func (x *Outfile) Reset() {
 	*x = Outfile{}
-	mi := &file_bepb_be_proto_msgTypes[81]
+	mi := &file_bepb_be_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6517,7 +6676,7 @@ func (x *Outfile) String() string {
 func (*Outfile) ProtoMessage() {}
 
 func (x *Outfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[81]
+	mi := &file_bepb_be_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6530,7 +6689,7 @@ func (x *Outfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outfile.ProtoReflect.Descriptor instead.
 func (*Outfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{81}
+	return file_bepb_be_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Outfile) GetUri() string {
@@ -6590,7 +6749,7 @@ type QueryChunk struct {
 
 func (x *QueryChunk) Reset() {
 	*x = QueryChunk{}
-	mi := &file_bepb_be_proto_msgTypes[82]
+	mi := &file_bepb_be_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6602,7 +6761,7 @@ func (x *QueryChunk) String() string {
 func (*QueryChunk) ProtoMessage() {}
 
 func (x *QueryChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[82]
+	mi := &file_bepb_be_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6615,7 +6774,7 @@ func (x *QueryChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryChunk.ProtoReflect.Descriptor instead.
 func (*QueryChunk) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{82}
+	return file_bepb_be_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *QueryChunk) GetColumns() []*ColumnDesc {
@@ -6655,7 +6814,7 @@ type CostRequest struct {
 
 func (x *CostRequest) Reset() {
 	*x = CostRequest{}
-	mi := &file_bepb_be_proto_msgTypes[83]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6667,7 +6826,7 @@ func (x *CostRequest) String() string {
 func (*CostRequest) ProtoMessage() {}
 
 func (x *CostRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[83]
+	mi := &file_bepb_be_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6680,7 +6839,7 @@ func (x *CostRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CostRequest.ProtoReflect.Descriptor instead.
 func (*CostRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{83}
+	return file_bepb_be_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *CostRequest) GetQueryIds() []string {
@@ -6705,7 +6864,7 @@ type QueryCost struct {
 
 func (x *QueryCost) Reset() {
 	*x = QueryCost{}
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6717,7 +6876,7 @@ func (x *QueryCost) String() string {
 func (*QueryCost) ProtoMessage() {}
 
 func (x *QueryCost) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[84]
+	mi := &file_bepb_be_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6730,7 +6889,7 @@ func (x *QueryCost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryCost.ProtoReflect.Descriptor instead.
 func (*QueryCost) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{84}
+	return file_bepb_be_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *QueryCost) GetRows() int64 {
@@ -6805,7 +6964,7 @@ type FragmentProfile struct {
 
 func (x *FragmentProfile) Reset() {
 	*x = FragmentProfile{}
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6817,7 +6976,7 @@ func (x *FragmentProfile) String() string {
 func (*FragmentProfile) ProtoMessage() {}
 
 func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[85]
+	mi := &file_bepb_be_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6830,7 +6989,7 @@ func (x *FragmentProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FragmentProfile.ProtoReflect.Descriptor instead.
 func (*FragmentProfile) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{85}
+	return file_bepb_be_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *FragmentProfile) GetFragment() int32 {
@@ -6993,7 +7152,7 @@ type SealRequest struct {
 
 func (x *SealRequest) Reset() {
 	*x = SealRequest{}
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7005,7 +7164,7 @@ func (x *SealRequest) String() string {
 func (*SealRequest) ProtoMessage() {}
 
 func (x *SealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[86]
+	mi := &file_bepb_be_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7018,7 +7177,7 @@ func (x *SealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealRequest.ProtoReflect.Descriptor instead.
 func (*SealRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{86}
+	return file_bepb_be_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *SealRequest) GetTableId() int64 {
@@ -7050,7 +7209,7 @@ type SealReply struct {
 
 func (x *SealReply) Reset() {
 	*x = SealReply{}
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7062,7 +7221,7 @@ func (x *SealReply) String() string {
 func (*SealReply) ProtoMessage() {}
 
 func (x *SealReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[87]
+	mi := &file_bepb_be_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7075,7 +7234,7 @@ func (x *SealReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealReply.ProtoReflect.Descriptor instead.
 func (*SealReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{87}
+	return file_bepb_be_proto_rawDescGZIP(), []int{90}
 }
 
 // FlushRequest has a table's async groups committed for a reader (peer.FlushService).
@@ -7090,7 +7249,7 @@ type FlushRequest struct {
 
 func (x *FlushRequest) Reset() {
 	*x = FlushRequest{}
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7102,7 +7261,7 @@ func (x *FlushRequest) String() string {
 func (*FlushRequest) ProtoMessage() {}
 
 func (x *FlushRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[88]
+	mi := &file_bepb_be_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7115,7 +7274,7 @@ func (x *FlushRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlushRequest.ProtoReflect.Descriptor instead.
 func (*FlushRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{88}
+	return file_bepb_be_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *FlushRequest) GetTableId() int64 {
@@ -7142,7 +7301,7 @@ type FlushReply struct {
 
 func (x *FlushReply) Reset() {
 	*x = FlushReply{}
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7154,7 +7313,7 @@ func (x *FlushReply) String() string {
 func (*FlushReply) ProtoMessage() {}
 
 func (x *FlushReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[89]
+	mi := &file_bepb_be_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7167,7 +7326,7 @@ func (x *FlushReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlushReply.ProtoReflect.Descriptor instead.
 func (*FlushReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{89}
+	return file_bepb_be_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *FlushReply) GetEmpty() []string {
@@ -7186,7 +7345,7 @@ type AwaitCatalogRequest struct {
 
 func (x *AwaitCatalogRequest) Reset() {
 	*x = AwaitCatalogRequest{}
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7198,7 +7357,7 @@ func (x *AwaitCatalogRequest) String() string {
 func (*AwaitCatalogRequest) ProtoMessage() {}
 
 func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[90]
+	mi := &file_bepb_be_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7211,7 +7370,7 @@ func (x *AwaitCatalogRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogRequest.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{90}
+	return file_bepb_be_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *AwaitCatalogRequest) GetIndex() uint64 {
@@ -7229,7 +7388,7 @@ type AwaitCatalogReply struct {
 
 func (x *AwaitCatalogReply) Reset() {
 	*x = AwaitCatalogReply{}
-	mi := &file_bepb_be_proto_msgTypes[91]
+	mi := &file_bepb_be_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7241,7 +7400,7 @@ func (x *AwaitCatalogReply) String() string {
 func (*AwaitCatalogReply) ProtoMessage() {}
 
 func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[91]
+	mi := &file_bepb_be_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7254,7 +7413,7 @@ func (x *AwaitCatalogReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitCatalogReply.ProtoReflect.Descriptor instead.
 func (*AwaitCatalogReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{91}
+	return file_bepb_be_proto_rawDescGZIP(), []int{94}
 }
 
 type StatusRequest struct {
@@ -7271,7 +7430,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_bepb_be_proto_msgTypes[92]
+	mi := &file_bepb_be_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7283,7 +7442,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[92]
+	mi := &file_bepb_be_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7296,7 +7455,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{92}
+	return file_bepb_be_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *StatusRequest) GetTableIds() []int64 {
@@ -7340,7 +7499,7 @@ type Vitals struct {
 
 func (x *Vitals) Reset() {
 	*x = Vitals{}
-	mi := &file_bepb_be_proto_msgTypes[93]
+	mi := &file_bepb_be_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7352,7 +7511,7 @@ func (x *Vitals) String() string {
 func (*Vitals) ProtoMessage() {}
 
 func (x *Vitals) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[93]
+	mi := &file_bepb_be_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7365,7 +7524,7 @@ func (x *Vitals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Vitals.ProtoReflect.Descriptor instead.
 func (*Vitals) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{93}
+	return file_bepb_be_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Vitals) GetPeers() map[int64]*Probe {
@@ -7421,7 +7580,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_bepb_be_proto_msgTypes[94]
+	mi := &file_bepb_be_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7433,7 +7592,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[94]
+	mi := &file_bepb_be_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7446,7 +7605,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{94}
+	return file_bepb_be_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Probe) GetSilent() bool {
@@ -7482,7 +7641,7 @@ type StatusReply struct {
 
 func (x *StatusReply) Reset() {
 	*x = StatusReply{}
-	mi := &file_bepb_be_proto_msgTypes[95]
+	mi := &file_bepb_be_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7494,7 +7653,7 @@ func (x *StatusReply) String() string {
 func (*StatusReply) ProtoMessage() {}
 
 func (x *StatusReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[95]
+	mi := &file_bepb_be_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7507,7 +7666,7 @@ func (x *StatusReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusReply.ProtoReflect.Descriptor instead.
 func (*StatusReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{95}
+	return file_bepb_be_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *StatusReply) GetWals() map[int64]int64 {
@@ -7567,7 +7726,7 @@ type TableActivity struct {
 
 func (x *TableActivity) Reset() {
 	*x = TableActivity{}
-	mi := &file_bepb_be_proto_msgTypes[96]
+	mi := &file_bepb_be_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7579,7 +7738,7 @@ func (x *TableActivity) String() string {
 func (*TableActivity) ProtoMessage() {}
 
 func (x *TableActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[96]
+	mi := &file_bepb_be_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7592,7 +7751,7 @@ func (x *TableActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableActivity.ProtoReflect.Descriptor instead.
 func (*TableActivity) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{96}
+	return file_bepb_be_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *TableActivity) GetTableId() int64 {
@@ -7646,7 +7805,7 @@ type OpenGroup struct {
 
 func (x *OpenGroup) Reset() {
 	*x = OpenGroup{}
-	mi := &file_bepb_be_proto_msgTypes[97]
+	mi := &file_bepb_be_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7658,7 +7817,7 @@ func (x *OpenGroup) String() string {
 func (*OpenGroup) ProtoMessage() {}
 
 func (x *OpenGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[97]
+	mi := &file_bepb_be_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7671,7 +7830,7 @@ func (x *OpenGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenGroup.ProtoReflect.Descriptor instead.
 func (*OpenGroup) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{97}
+	return file_bepb_be_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *OpenGroup) GetAsync() bool {
@@ -7739,7 +7898,7 @@ type LoadSecond struct {
 
 func (x *LoadSecond) Reset() {
 	*x = LoadSecond{}
-	mi := &file_bepb_be_proto_msgTypes[98]
+	mi := &file_bepb_be_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7751,7 +7910,7 @@ func (x *LoadSecond) String() string {
 func (*LoadSecond) ProtoMessage() {}
 
 func (x *LoadSecond) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[98]
+	mi := &file_bepb_be_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7764,7 +7923,7 @@ func (x *LoadSecond) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadSecond.ProtoReflect.Descriptor instead.
 func (*LoadSecond) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{98}
+	return file_bepb_be_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *LoadSecond) GetLoads() int64 {
@@ -7818,7 +7977,7 @@ type TrashRequest struct {
 
 func (x *TrashRequest) Reset() {
 	*x = TrashRequest{}
-	mi := &file_bepb_be_proto_msgTypes[99]
+	mi := &file_bepb_be_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7830,7 +7989,7 @@ func (x *TrashRequest) String() string {
 func (*TrashRequest) ProtoMessage() {}
 
 func (x *TrashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[99]
+	mi := &file_bepb_be_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7843,7 +8002,7 @@ func (x *TrashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashRequest.ProtoReflect.Descriptor instead.
 func (*TrashRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{99}
+	return file_bepb_be_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *TrashRequest) GetClean() bool {
@@ -7862,7 +8021,7 @@ type TrashReply struct {
 
 func (x *TrashReply) Reset() {
 	*x = TrashReply{}
-	mi := &file_bepb_be_proto_msgTypes[100]
+	mi := &file_bepb_be_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7874,7 +8033,7 @@ func (x *TrashReply) String() string {
 func (*TrashReply) ProtoMessage() {}
 
 func (x *TrashReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[100]
+	mi := &file_bepb_be_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7887,7 +8046,7 @@ func (x *TrashReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrashReply.ProtoReflect.Descriptor instead.
 func (*TrashReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{100}
+	return file_bepb_be_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *TrashReply) GetRoots() []*RootTrash {
@@ -7909,7 +8068,7 @@ type RootTrash struct {
 
 func (x *RootTrash) Reset() {
 	*x = RootTrash{}
-	mi := &file_bepb_be_proto_msgTypes[101]
+	mi := &file_bepb_be_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7921,7 +8080,7 @@ func (x *RootTrash) String() string {
 func (*RootTrash) ProtoMessage() {}
 
 func (x *RootTrash) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[101]
+	mi := &file_bepb_be_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7934,7 +8093,7 @@ func (x *RootTrash) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RootTrash.ProtoReflect.Descriptor instead.
 func (*RootTrash) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{101}
+	return file_bepb_be_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *RootTrash) GetPath() string {
@@ -7972,7 +8131,7 @@ type StreamLoadsRequest struct {
 
 func (x *StreamLoadsRequest) Reset() {
 	*x = StreamLoadsRequest{}
-	mi := &file_bepb_be_proto_msgTypes[102]
+	mi := &file_bepb_be_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7984,7 +8143,7 @@ func (x *StreamLoadsRequest) String() string {
 func (*StreamLoadsRequest) ProtoMessage() {}
 
 func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[102]
+	mi := &file_bepb_be_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7997,7 +8156,7 @@ func (x *StreamLoadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsRequest.ProtoReflect.Descriptor instead.
 func (*StreamLoadsRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{102}
+	return file_bepb_be_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *StreamLoadsRequest) GetDb() string {
@@ -8030,7 +8189,7 @@ type StreamLoadsReply struct {
 
 func (x *StreamLoadsReply) Reset() {
 	*x = StreamLoadsReply{}
-	mi := &file_bepb_be_proto_msgTypes[103]
+	mi := &file_bepb_be_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8042,7 +8201,7 @@ func (x *StreamLoadsReply) String() string {
 func (*StreamLoadsReply) ProtoMessage() {}
 
 func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[103]
+	mi := &file_bepb_be_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8055,7 +8214,7 @@ func (x *StreamLoadsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadsReply.ProtoReflect.Descriptor instead.
 func (*StreamLoadsReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{103}
+	return file_bepb_be_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *StreamLoadsReply) GetRecords() []*StreamLoadRecord {
@@ -8093,7 +8252,7 @@ type StreamLoadRecord struct {
 
 func (x *StreamLoadRecord) Reset() {
 	*x = StreamLoadRecord{}
-	mi := &file_bepb_be_proto_msgTypes[104]
+	mi := &file_bepb_be_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8105,7 +8264,7 @@ func (x *StreamLoadRecord) String() string {
 func (*StreamLoadRecord) ProtoMessage() {}
 
 func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[104]
+	mi := &file_bepb_be_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8118,7 +8277,7 @@ func (x *StreamLoadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamLoadRecord.ProtoReflect.Descriptor instead.
 func (*StreamLoadRecord) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{104}
+	return file_bepb_be_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *StreamLoadRecord) GetLabel() string {
@@ -8261,7 +8420,7 @@ type MeasureTabletRequest struct {
 
 func (x *MeasureTabletRequest) Reset() {
 	*x = MeasureTabletRequest{}
-	mi := &file_bepb_be_proto_msgTypes[105]
+	mi := &file_bepb_be_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8273,7 +8432,7 @@ func (x *MeasureTabletRequest) String() string {
 func (*MeasureTabletRequest) ProtoMessage() {}
 
 func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[105]
+	mi := &file_bepb_be_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8286,7 +8445,7 @@ func (x *MeasureTabletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletRequest.ProtoReflect.Descriptor instead.
 func (*MeasureTabletRequest) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{105}
+	return file_bepb_be_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *MeasureTabletRequest) GetPartitionId() int64 {
@@ -8336,7 +8495,7 @@ type MeasureTabletReply struct {
 
 func (x *MeasureTabletReply) Reset() {
 	*x = MeasureTabletReply{}
-	mi := &file_bepb_be_proto_msgTypes[106]
+	mi := &file_bepb_be_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8348,7 +8507,7 @@ func (x *MeasureTabletReply) String() string {
 func (*MeasureTabletReply) ProtoMessage() {}
 
 func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
-	mi := &file_bepb_be_proto_msgTypes[106]
+	mi := &file_bepb_be_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8361,7 +8520,7 @@ func (x *MeasureTabletReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeasureTabletReply.ProtoReflect.Descriptor instead.
 func (*MeasureTabletReply) Descriptor() ([]byte, []int) {
-	return file_bepb_be_proto_rawDescGZIP(), []int{106}
+	return file_bepb_be_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *MeasureTabletReply) GetBytes() int64 {
@@ -8761,7 +8920,20 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\fpartition_id\x18\x01 \x01(\x03R\vpartitionId\x12\x1b\n" +
 	"\ttablet_id\x18\x02 \x01(\x03R\btabletId\x12#\n" +
 	"\rcatalog_index\x18\x03 \x01(\x04R\fcatalogIndex\"\x11\n" +
-	"\x0fBuildIndexReply\"\xc0\x01\n" +
+	"\x0fBuildIndexReply\"\x94\x01\n" +
+	"\fPurgeRequest\x12=\n" +
+	"\n" +
+	"partitions\x18\x01 \x03(\v2\x1d.dorisgo.bepb.PurgedPartitionR\n" +
+	"partitions\x12&\n" +
+	"\x0furgent_table_id\x18\x02 \x01(\x03R\rurgentTableId\x12\x1d\n" +
+	"\n" +
+	"tablet_ids\x18\x03 \x03(\x03R\ttabletIds\"S\n" +
+	"\x0fPurgedPartition\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\x03R\aversion\x12\x16\n" +
+	"\x06forget\x18\x03 \x01(\x03R\x06forget\"\f\n" +
+	"\n" +
+	"PurgeReply\"\xc0\x01\n" +
 	"\x16DistrustReplicaRequest\x12\x1d\n" +
 	"\n" +
 	"meta_epoch\x18\x01 \x01(\x04R\tmetaEpoch\x12\x12\n" +
@@ -9181,7 +9353,7 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\vgrown_bytes\x18\x05 \x01(\x03R\n" +
 	"grownBytes\x12\x1d\n" +
 	"\n" +
-	"most_bytes\x18\x06 \x01(\x03R\tmostBytes2\xae\x12\n" +
+	"most_bytes\x18\x06 \x01(\x03R\tmostBytes2\xed\x12\n" +
 	"\aBackend\x12T\n" +
 	"\fWriteRowsets\x12!.dorisgo.bepb.WriteRowsetsRequest\x1a\x1f.dorisgo.bepb.WriteRowsetsReply(\x01\x12?\n" +
 	"\x05Query\x12\x1a.dorisgo.bepb.QueryRequest\x1a\x18.dorisgo.bepb.QueryChunk0\x01\x12:\n" +
@@ -9197,7 +9369,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
 	"CopyTablet\x12\x1f.dorisgo.bepb.CopyTabletRequest\x1a\x1d.dorisgo.bepb.CopyTabletReply\x12L\n" +
 	"\n" +
-	"BuildIndex\x12\x1f.dorisgo.bepb.BuildIndexRequest\x1a\x1d.dorisgo.bepb.BuildIndexReply\x12U\n" +
+	"BuildIndex\x12\x1f.dorisgo.bepb.BuildIndexRequest\x1a\x1d.dorisgo.bepb.BuildIndexReply\x12=\n" +
+	"\x05Purge\x12\x1a.dorisgo.bepb.PurgeRequest\x1a\x18.dorisgo.bepb.PurgeReply\x12U\n" +
 	"\rMeasureTablet\x12\".dorisgo.bepb.MeasureTabletRequest\x1a .dorisgo.bepb.MeasureTabletReply\x12[\n" +
 	"\x0fDistrustReplica\x12$.dorisgo.bepb.DistrustReplicaRequest\x1a\".dorisgo.bepb.DistrustReplicaReply\x12C\n" +
 	"\aSalvage\x12\x1c.dorisgo.bepb.SalvageRequest\x1a\x1a.dorisgo.bepb.SalvageReply\x12L\n" +
@@ -9233,7 +9406,7 @@ func file_bepb_be_proto_rawDescGZIP() []byte {
 }
 
 var file_bepb_be_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 119)
+var file_bepb_be_proto_msgTypes = make([]protoimpl.MessageInfo, 122)
 var file_bepb_be_proto_goTypes = []any{
 	(SalvageRequest_Step)(0),       // 0: dorisgo.bepb.SalvageRequest.Step
 	(*LoadItem)(nil),               // 1: dorisgo.bepb.LoadItem
@@ -9287,91 +9460,94 @@ var file_bepb_be_proto_goTypes = []any{
 	(*CheckTabletReply)(nil),       // 49: dorisgo.bepb.CheckTabletReply
 	(*BuildIndexRequest)(nil),      // 50: dorisgo.bepb.BuildIndexRequest
 	(*BuildIndexReply)(nil),        // 51: dorisgo.bepb.BuildIndexReply
-	(*DistrustReplicaRequest)(nil), // 52: dorisgo.bepb.DistrustReplicaRequest
-	(*DistrustReplicaReply)(nil),   // 53: dorisgo.bepb.DistrustReplicaReply
-	(*SalvageRequest)(nil),         // 54: dorisgo.bepb.SalvageRequest
-	(*SalvageReply)(nil),           // 55: dorisgo.bepb.SalvageReply
-	(*LostRowset)(nil),             // 56: dorisgo.bepb.LostRowset
-	(*ScanTablet)(nil),             // 57: dorisgo.bepb.ScanTablet
-	(*PinFilesRequest)(nil),        // 58: dorisgo.bepb.PinFilesRequest
-	(*LookupRequest)(nil),          // 59: dorisgo.bepb.LookupRequest
-	(*TableLookup)(nil),            // 60: dorisgo.bepb.TableLookup
-	(*TabletLookup)(nil),           // 61: dorisgo.bepb.TabletLookup
-	(*LookupReply)(nil),            // 62: dorisgo.bepb.LookupReply
-	(*LookupRows)(nil),             // 63: dorisgo.bepb.LookupRows
-	(*QueryTable)(nil),             // 64: dorisgo.bepb.QueryTable
-	(*Prefilter)(nil),              // 65: dorisgo.bepb.Prefilter
-	(*PathTest)(nil),               // 66: dorisgo.bepb.PathTest
-	(*ColumnPattern)(nil),          // 67: dorisgo.bepb.ColumnPattern
-	(*ViewMatch)(nil),              // 68: dorisgo.bepb.ViewMatch
-	(*SqlEdit)(nil),                // 69: dorisgo.bepb.SqlEdit
-	(*ColumnDomain)(nil),           // 70: dorisgo.bepb.ColumnDomain
-	(*Shortcut)(nil),               // 71: dorisgo.bepb.Shortcut
-	(*FirstRows)(nil),              // 72: dorisgo.bepb.FirstRows
-	(*Summary)(nil),                // 73: dorisgo.bepb.Summary
-	(*Extreme)(nil),                // 74: dorisgo.bepb.Extreme
-	(*WordCondition)(nil),          // 75: dorisgo.bepb.WordCondition
-	(*TextSearch)(nil),             // 76: dorisgo.bepb.TextSearch
-	(*SharedQuery)(nil),            // 77: dorisgo.bepb.SharedQuery
-	(*QueryPart)(nil),              // 78: dorisgo.bepb.QueryPart
-	(*QueryRequest)(nil),           // 79: dorisgo.bepb.QueryRequest
-	(*SortedPicks)(nil),            // 80: dorisgo.bepb.SortedPicks
-	(*FileScan)(nil),               // 81: dorisgo.bepb.FileScan
-	(*Outfile)(nil),                // 82: dorisgo.bepb.Outfile
-	(*QueryChunk)(nil),             // 83: dorisgo.bepb.QueryChunk
-	(*CostRequest)(nil),            // 84: dorisgo.bepb.CostRequest
-	(*QueryCost)(nil),              // 85: dorisgo.bepb.QueryCost
-	(*FragmentProfile)(nil),        // 86: dorisgo.bepb.FragmentProfile
-	(*SealRequest)(nil),            // 87: dorisgo.bepb.SealRequest
-	(*SealReply)(nil),              // 88: dorisgo.bepb.SealReply
-	(*FlushRequest)(nil),           // 89: dorisgo.bepb.FlushRequest
-	(*FlushReply)(nil),             // 90: dorisgo.bepb.FlushReply
-	(*AwaitCatalogRequest)(nil),    // 91: dorisgo.bepb.AwaitCatalogRequest
-	(*AwaitCatalogReply)(nil),      // 92: dorisgo.bepb.AwaitCatalogReply
-	(*StatusRequest)(nil),          // 93: dorisgo.bepb.StatusRequest
-	(*Vitals)(nil),                 // 94: dorisgo.bepb.Vitals
-	(*Probe)(nil),                  // 95: dorisgo.bepb.Probe
-	(*StatusReply)(nil),            // 96: dorisgo.bepb.StatusReply
-	(*TableActivity)(nil),          // 97: dorisgo.bepb.TableActivity
-	(*OpenGroup)(nil),              // 98: dorisgo.bepb.OpenGroup
-	(*LoadSecond)(nil),             // 99: dorisgo.bepb.LoadSecond
-	(*TrashRequest)(nil),           // 100: dorisgo.bepb.TrashRequest
-	(*TrashReply)(nil),             // 101: dorisgo.bepb.TrashReply
-	(*RootTrash)(nil),              // 102: dorisgo.bepb.RootTrash
-	(*StreamLoadsRequest)(nil),     // 103: dorisgo.bepb.StreamLoadsRequest
-	(*StreamLoadsReply)(nil),       // 104: dorisgo.bepb.StreamLoadsReply
-	(*StreamLoadRecord)(nil),       // 105: dorisgo.bepb.StreamLoadRecord
-	(*MeasureTabletRequest)(nil),   // 106: dorisgo.bepb.MeasureTabletRequest
-	(*MeasureTabletReply)(nil),     // 107: dorisgo.bepb.MeasureTabletReply
-	nil,                            // 108: dorisgo.bepb.Reading.VersionsEntry
-	nil,                            // 109: dorisgo.bepb.DirectReply.HeadersEntry
-	nil,                            // 110: dorisgo.bepb.LoadDataHead.HeadersEntry
-	nil,                            // 111: dorisgo.bepb.PartitionsRequest.KnownEntry
-	nil,                            // 112: dorisgo.bepb.PublishReply.FailedEntry
-	nil,                            // 113: dorisgo.bepb.PinFilesRequest.KnownEntry
-	nil,                            // 114: dorisgo.bepb.FileScan.PropertiesEntry
-	nil,                            // 115: dorisgo.bepb.Outfile.PropertiesEntry
-	nil,                            // 116: dorisgo.bepb.Vitals.PeersEntry
-	nil,                            // 117: dorisgo.bepb.Vitals.FrontendsEntry
-	nil,                            // 118: dorisgo.bepb.Vitals.DisksEntry
-	nil,                            // 119: dorisgo.bepb.StatusReply.WalsEntry
-	(*RepositoryRequest)(nil),      // 120: dorisgo.bepb.RepositoryRequest
-	(*SaveTabletsRequest)(nil),     // 121: dorisgo.bepb.SaveTabletsRequest
-	(*RestoreTabletRequest)(nil),   // 122: dorisgo.bepb.RestoreTabletRequest
-	(*RenewFilesRequest)(nil),      // 123: dorisgo.bepb.RenewFilesRequest
-	(*CheckJobRequest)(nil),        // 124: dorisgo.bepb.CheckJobRequest
-	(*RoutineJob)(nil),             // 125: dorisgo.bepb.RoutineJob
-	(*CoolTabletRequest)(nil),      // 126: dorisgo.bepb.CoolTabletRequest
-	(*ResourceRequest)(nil),        // 127: dorisgo.bepb.ResourceRequest
-	(*RepositoryReply)(nil),        // 128: dorisgo.bepb.RepositoryReply
-	(*SavedTablet)(nil),            // 129: dorisgo.bepb.SavedTablet
-	(*RestoreTabletReply)(nil),     // 130: dorisgo.bepb.RestoreTabletReply
-	(*PinFilesReply)(nil),          // 131: dorisgo.bepb.PinFilesReply
-	(*RenewFilesReply)(nil),        // 132: dorisgo.bepb.RenewFilesReply
-	(*KafkaTopic)(nil),             // 133: dorisgo.bepb.KafkaTopic
-	(*TaskReport)(nil),             // 134: dorisgo.bepb.TaskReport
-	(*CoolTabletReply)(nil),        // 135: dorisgo.bepb.CoolTabletReply
-	(*ResourceReply)(nil),          // 136: dorisgo.bepb.ResourceReply
+	(*PurgeRequest)(nil),           // 52: dorisgo.bepb.PurgeRequest
+	(*PurgedPartition)(nil),        // 53: dorisgo.bepb.PurgedPartition
+	(*PurgeReply)(nil),             // 54: dorisgo.bepb.PurgeReply
+	(*DistrustReplicaRequest)(nil), // 55: dorisgo.bepb.DistrustReplicaRequest
+	(*DistrustReplicaReply)(nil),   // 56: dorisgo.bepb.DistrustReplicaReply
+	(*SalvageRequest)(nil),         // 57: dorisgo.bepb.SalvageRequest
+	(*SalvageReply)(nil),           // 58: dorisgo.bepb.SalvageReply
+	(*LostRowset)(nil),             // 59: dorisgo.bepb.LostRowset
+	(*ScanTablet)(nil),             // 60: dorisgo.bepb.ScanTablet
+	(*PinFilesRequest)(nil),        // 61: dorisgo.bepb.PinFilesRequest
+	(*LookupRequest)(nil),          // 62: dorisgo.bepb.LookupRequest
+	(*TableLookup)(nil),            // 63: dorisgo.bepb.TableLookup
+	(*TabletLookup)(nil),           // 64: dorisgo.bepb.TabletLookup
+	(*LookupReply)(nil),            // 65: dorisgo.bepb.LookupReply
+	(*LookupRows)(nil),             // 66: dorisgo.bepb.LookupRows
+	(*QueryTable)(nil),             // 67: dorisgo.bepb.QueryTable
+	(*Prefilter)(nil),              // 68: dorisgo.bepb.Prefilter
+	(*PathTest)(nil),               // 69: dorisgo.bepb.PathTest
+	(*ColumnPattern)(nil),          // 70: dorisgo.bepb.ColumnPattern
+	(*ViewMatch)(nil),              // 71: dorisgo.bepb.ViewMatch
+	(*SqlEdit)(nil),                // 72: dorisgo.bepb.SqlEdit
+	(*ColumnDomain)(nil),           // 73: dorisgo.bepb.ColumnDomain
+	(*Shortcut)(nil),               // 74: dorisgo.bepb.Shortcut
+	(*FirstRows)(nil),              // 75: dorisgo.bepb.FirstRows
+	(*Summary)(nil),                // 76: dorisgo.bepb.Summary
+	(*Extreme)(nil),                // 77: dorisgo.bepb.Extreme
+	(*WordCondition)(nil),          // 78: dorisgo.bepb.WordCondition
+	(*TextSearch)(nil),             // 79: dorisgo.bepb.TextSearch
+	(*SharedQuery)(nil),            // 80: dorisgo.bepb.SharedQuery
+	(*QueryPart)(nil),              // 81: dorisgo.bepb.QueryPart
+	(*QueryRequest)(nil),           // 82: dorisgo.bepb.QueryRequest
+	(*SortedPicks)(nil),            // 83: dorisgo.bepb.SortedPicks
+	(*FileScan)(nil),               // 84: dorisgo.bepb.FileScan
+	(*Outfile)(nil),                // 85: dorisgo.bepb.Outfile
+	(*QueryChunk)(nil),             // 86: dorisgo.bepb.QueryChunk
+	(*CostRequest)(nil),            // 87: dorisgo.bepb.CostRequest
+	(*QueryCost)(nil),              // 88: dorisgo.bepb.QueryCost
+	(*FragmentProfile)(nil),        // 89: dorisgo.bepb.FragmentProfile
+	(*SealRequest)(nil),            // 90: dorisgo.bepb.SealRequest
+	(*SealReply)(nil),              // 91: dorisgo.bepb.SealReply
+	(*FlushRequest)(nil),           // 92: dorisgo.bepb.FlushRequest
+	(*FlushReply)(nil),             // 93: dorisgo.bepb.FlushReply
+	(*AwaitCatalogRequest)(nil),    // 94: dorisgo.bepb.AwaitCatalogRequest
+	(*AwaitCatalogReply)(nil),      // 95: dorisgo.bepb.AwaitCatalogReply
+	(*StatusRequest)(nil),          // 96: dorisgo.bepb.StatusRequest
+	(*Vitals)(nil),                 // 97: dorisgo.bepb.Vitals
+	(*Probe)(nil),                  // 98: dorisgo.bepb.Probe
+	(*StatusReply)(nil),            // 99: dorisgo.bepb.StatusReply
+	(*TableActivity)(nil),          // 100: dorisgo.bepb.TableActivity
+	(*OpenGroup)(nil),              // 101: dorisgo.bepb.OpenGroup
+	(*LoadSecond)(nil),             // 102: dorisgo.bepb.LoadSecond
+	(*TrashRequest)(nil),           // 103: dorisgo.bepb.TrashRequest
+	(*TrashReply)(nil),             // 104: dorisgo.bepb.TrashReply
+	(*RootTrash)(nil),              // 105: dorisgo.bepb.RootTrash
+	(*StreamLoadsRequest)(nil),     // 106: dorisgo.bepb.StreamLoadsRequest
+	(*StreamLoadsReply)(nil),       // 107: dorisgo.bepb.StreamLoadsReply
+	(*StreamLoadRecord)(nil),       // 108: dorisgo.bepb.StreamLoadRecord
+	(*MeasureTabletRequest)(nil),   // 109: dorisgo.bepb.MeasureTabletRequest
+	(*MeasureTabletReply)(nil),     // 110: dorisgo.bepb.MeasureTabletReply
+	nil,                            // 111: dorisgo.bepb.Reading.VersionsEntry
+	nil,                            // 112: dorisgo.bepb.DirectReply.HeadersEntry
+	nil,                            // 113: dorisgo.bepb.LoadDataHead.HeadersEntry
+	nil,                            // 114: dorisgo.bepb.PartitionsRequest.KnownEntry
+	nil,                            // 115: dorisgo.bepb.PublishReply.FailedEntry
+	nil,                            // 116: dorisgo.bepb.PinFilesRequest.KnownEntry
+	nil,                            // 117: dorisgo.bepb.FileScan.PropertiesEntry
+	nil,                            // 118: dorisgo.bepb.Outfile.PropertiesEntry
+	nil,                            // 119: dorisgo.bepb.Vitals.PeersEntry
+	nil,                            // 120: dorisgo.bepb.Vitals.FrontendsEntry
+	nil,                            // 121: dorisgo.bepb.Vitals.DisksEntry
+	nil,                            // 122: dorisgo.bepb.StatusReply.WalsEntry
+	(*RepositoryRequest)(nil),      // 123: dorisgo.bepb.RepositoryRequest
+	(*SaveTabletsRequest)(nil),     // 124: dorisgo.bepb.SaveTabletsRequest
+	(*RestoreTabletRequest)(nil),   // 125: dorisgo.bepb.RestoreTabletRequest
+	(*RenewFilesRequest)(nil),      // 126: dorisgo.bepb.RenewFilesRequest
+	(*CheckJobRequest)(nil),        // 127: dorisgo.bepb.CheckJobRequest
+	(*RoutineJob)(nil),             // 128: dorisgo.bepb.RoutineJob
+	(*CoolTabletRequest)(nil),      // 129: dorisgo.bepb.CoolTabletRequest
+	(*ResourceRequest)(nil),        // 130: dorisgo.bepb.ResourceRequest
+	(*RepositoryReply)(nil),        // 131: dorisgo.bepb.RepositoryReply
+	(*SavedTablet)(nil),            // 132: dorisgo.bepb.SavedTablet
+	(*RestoreTabletReply)(nil),     // 133: dorisgo.bepb.RestoreTabletReply
+	(*PinFilesReply)(nil),          // 134: dorisgo.bepb.PinFilesReply
+	(*RenewFilesReply)(nil),        // 135: dorisgo.bepb.RenewFilesReply
+	(*KafkaTopic)(nil),             // 136: dorisgo.bepb.KafkaTopic
+	(*TaskReport)(nil),             // 137: dorisgo.bepb.TaskReport
+	(*CoolTabletReply)(nil),        // 138: dorisgo.bepb.CoolTabletReply
+	(*ResourceReply)(nil),          // 139: dorisgo.bepb.ResourceReply
 }
 var file_bepb_be_proto_depIdxs = []int32{
 	22,  // 0: dorisgo.bepb.LoadItem.partial:type_name -> dorisgo.bepb.PartialUpdate
@@ -9379,22 +9555,22 @@ var file_bepb_be_proto_depIdxs = []int32{
 	3,   // 2: dorisgo.bepb.LoadItem.overwrite:type_name -> dorisgo.bepb.Overwrite
 	2,   // 3: dorisgo.bepb.LoadItem.parts:type_name -> dorisgo.bepb.LoadPart
 	4,   // 4: dorisgo.bepb.Overwrite.read:type_name -> dorisgo.bepb.Reading
-	108, // 5: dorisgo.bepb.Reading.versions:type_name -> dorisgo.bepb.Reading.VersionsEntry
+	111, // 5: dorisgo.bepb.Reading.versions:type_name -> dorisgo.bepb.Reading.VersionsEntry
 	9,   // 6: dorisgo.bepb.GroupsReply.groups:type_name -> dorisgo.bepb.GroupProgress
 	11,  // 7: dorisgo.bepb.InsertRequest.job:type_name -> dorisgo.bepb.InsertJob
-	79,  // 8: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
+	82,  // 8: dorisgo.bepb.InsertJob.query:type_name -> dorisgo.bepb.QueryRequest
 	1,   // 9: dorisgo.bepb.InsertJob.load:type_name -> dorisgo.bepb.LoadItem
 	6,   // 10: dorisgo.bepb.InsertReply.outcome:type_name -> dorisgo.bepb.LoadReply
 	14,  // 11: dorisgo.bepb.DirectWriteRequest.head:type_name -> dorisgo.bepb.DirectHead
-	109, // 12: dorisgo.bepb.DirectReply.headers:type_name -> dorisgo.bepb.DirectReply.HeadersEntry
+	112, // 12: dorisgo.bepb.DirectReply.headers:type_name -> dorisgo.bepb.DirectReply.HeadersEntry
 	16,  // 13: dorisgo.bepb.DirectReply.refusals:type_name -> dorisgo.bepb.DirectRefusal
 	18,  // 14: dorisgo.bepb.LoadDataRequest.head:type_name -> dorisgo.bepb.LoadDataHead
-	110, // 15: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
+	113, // 15: dorisgo.bepb.LoadDataHead.headers:type_name -> dorisgo.bepb.LoadDataHead.HeadersEntry
 	20,  // 16: dorisgo.bepb.HasKeysRequest.measure:type_name -> dorisgo.bepb.ColumnDesc
 	20,  // 17: dorisgo.bepb.WriteRowsetsRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
 	21,  // 18: dorisgo.bepb.WriteRowsetsRequest.rowsets:type_name -> dorisgo.bepb.Rowset
 	29,  // 19: dorisgo.bepb.WriteRowsetsRequest.replicas:type_name -> dorisgo.bepb.TabletReplica
-	111, // 20: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
+	114, // 20: dorisgo.bepb.PartitionsRequest.known:type_name -> dorisgo.bepb.PartitionsRequest.KnownEntry
 	32,  // 21: dorisgo.bepb.PartitionsRequest.named:type_name -> dorisgo.bepb.PartitionTxns
 	36,  // 22: dorisgo.bepb.PartitionsReply.replicas:type_name -> dorisgo.bepb.HeldReplica
 	34,  // 23: dorisgo.bepb.PartitionsReply.published:type_name -> dorisgo.bepb.PublishedTxns
@@ -9404,135 +9580,138 @@ var file_bepb_be_proto_depIdxs = []int32{
 	30,  // 27: dorisgo.bepb.PublishVersion.tablets:type_name -> dorisgo.bepb.PublishTablet
 	39,  // 28: dorisgo.bepb.PublishRequest.versions:type_name -> dorisgo.bepb.PublishVersion
 	37,  // 29: dorisgo.bepb.PublishRequest.bases:type_name -> dorisgo.bepb.PartitionBase
-	112, // 30: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
+	115, // 30: dorisgo.bepb.PublishReply.failed:type_name -> dorisgo.bepb.PublishReply.FailedEntry
 	38,  // 31: dorisgo.bepb.PublishReply.holes:type_name -> dorisgo.bepb.TabletHole
 	29,  // 32: dorisgo.bepb.CloneTabletRequest.replica:type_name -> dorisgo.bepb.TabletReplica
 	37,  // 33: dorisgo.bepb.CloneTabletRequest.base:type_name -> dorisgo.bepb.PartitionBase
 	46,  // 34: dorisgo.bepb.FetchTabletChunk.plan:type_name -> dorisgo.bepb.FetchTabletPlan
 	47,  // 35: dorisgo.bepb.FetchTabletPlan.rowsets:type_name -> dorisgo.bepb.FetchRowset
-	0,   // 36: dorisgo.bepb.SalvageRequest.step:type_name -> dorisgo.bepb.SalvageRequest.Step
-	56,  // 37: dorisgo.bepb.SalvageReply.lost:type_name -> dorisgo.bepb.LostRowset
-	20,  // 38: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
-	57,  // 39: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
-	113, // 40: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
-	60,  // 41: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
-	20,  // 42: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
-	61,  // 43: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
-	57,  // 44: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
-	63,  // 45: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
-	20,  // 46: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
-	57,  // 47: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
-	78,  // 48: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
-	20,  // 49: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
-	75,  // 50: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
-	70,  // 51: dorisgo.bepb.QueryTable.domains:type_name -> dorisgo.bepb.ColumnDomain
-	71,  // 52: dorisgo.bepb.QueryTable.shortcut:type_name -> dorisgo.bepb.Shortcut
-	68,  // 53: dorisgo.bepb.QueryTable.view:type_name -> dorisgo.bepb.ViewMatch
-	67,  // 54: dorisgo.bepb.QueryTable.patterns:type_name -> dorisgo.bepb.ColumnPattern
-	66,  // 55: dorisgo.bepb.QueryTable.path_tests:type_name -> dorisgo.bepb.PathTest
-	65,  // 56: dorisgo.bepb.QueryTable.prefilter:type_name -> dorisgo.bepb.Prefilter
-	70,  // 57: dorisgo.bepb.PathTest.values:type_name -> dorisgo.bepb.ColumnDomain
-	70,  // 58: dorisgo.bepb.ViewMatch.times:type_name -> dorisgo.bepb.ColumnDomain
-	69,  // 59: dorisgo.bepb.ViewMatch.edits:type_name -> dorisgo.bepb.SqlEdit
-	72,  // 60: dorisgo.bepb.Shortcut.first:type_name -> dorisgo.bepb.FirstRows
-	73,  // 61: dorisgo.bepb.Shortcut.summary:type_name -> dorisgo.bepb.Summary
-	70,  // 62: dorisgo.bepb.FirstRows.regular:type_name -> dorisgo.bepb.ColumnDomain
-	74,  // 63: dorisgo.bepb.Summary.extremes:type_name -> dorisgo.bepb.Extreme
-	75,  // 64: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
-	76,  // 65: dorisgo.bepb.WordCondition.search:type_name -> dorisgo.bepb.TextSearch
-	79,  // 66: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
-	79,  // 67: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
-	77,  // 68: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
-	64,  // 69: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
-	20,  // 70: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
-	81,  // 71: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
-	82,  // 72: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
-	80,  // 73: dorisgo.bepb.QueryRequest.sorted_picks:type_name -> dorisgo.bepb.SortedPicks
-	114, // 74: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
-	20,  // 75: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
-	115, // 76: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
-	20,  // 77: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
-	86,  // 78: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
-	116, // 79: dorisgo.bepb.Vitals.peers:type_name -> dorisgo.bepb.Vitals.PeersEntry
-	117, // 80: dorisgo.bepb.Vitals.frontends:type_name -> dorisgo.bepb.Vitals.FrontendsEntry
-	118, // 81: dorisgo.bepb.Vitals.disks:type_name -> dorisgo.bepb.Vitals.DisksEntry
-	119, // 82: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
-	97,  // 83: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
-	99,  // 84: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
-	94,  // 85: dorisgo.bepb.StatusReply.vitals:type_name -> dorisgo.bepb.Vitals
-	98,  // 86: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
-	102, // 87: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
-	105, // 88: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
-	95,  // 89: dorisgo.bepb.Vitals.PeersEntry.value:type_name -> dorisgo.bepb.Probe
-	95,  // 90: dorisgo.bepb.Vitals.FrontendsEntry.value:type_name -> dorisgo.bepb.Probe
-	95,  // 91: dorisgo.bepb.Vitals.DisksEntry.value:type_name -> dorisgo.bepb.Probe
-	27,  // 92: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
-	79,  // 93: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
-	84,  // 94: dorisgo.bepb.Backend.Cost:input_type -> dorisgo.bepb.CostRequest
-	93,  // 95: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
-	7,   // 96: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
-	91,  // 97: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
-	87,  // 98: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
-	42,  // 99: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
-	44,  // 100: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
-	48,  // 101: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
-	23,  // 102: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
-	25,  // 103: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
-	50,  // 104: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
-	106, // 105: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
-	52,  // 106: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
-	54,  // 107: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
-	31,  // 108: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
-	120, // 109: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
-	121, // 110: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
-	122, // 111: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
-	100, // 112: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
-	103, // 113: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
-	10,  // 114: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
-	17,  // 115: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
-	13,  // 116: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
-	58,  // 117: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
-	123, // 118: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
-	124, // 119: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
-	125, // 120: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
-	126, // 121: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
-	127, // 122: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
-	28,  // 123: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
-	83,  // 124: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
-	85,  // 125: dorisgo.bepb.Backend.Cost:output_type -> dorisgo.bepb.QueryCost
-	96,  // 126: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
-	8,   // 127: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
-	92,  // 128: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
-	88,  // 129: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
-	43,  // 130: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
-	45,  // 131: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
-	49,  // 132: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
-	24,  // 133: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
-	26,  // 134: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
-	51,  // 135: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
-	107, // 136: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
-	53,  // 137: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
-	55,  // 138: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
-	33,  // 139: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
-	128, // 140: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
-	129, // 141: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
-	130, // 142: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
-	101, // 143: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
-	104, // 144: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
-	12,  // 145: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
-	19,  // 146: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
-	15,  // 147: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
-	131, // 148: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
-	132, // 149: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
-	133, // 150: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
-	134, // 151: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
-	135, // 152: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
-	136, // 153: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
-	123, // [123:154] is the sub-list for method output_type
-	92,  // [92:123] is the sub-list for method input_type
-	92,  // [92:92] is the sub-list for extension type_name
-	92,  // [92:92] is the sub-list for extension extendee
-	0,   // [0:92] is the sub-list for field type_name
+	53,  // 36: dorisgo.bepb.PurgeRequest.partitions:type_name -> dorisgo.bepb.PurgedPartition
+	0,   // 37: dorisgo.bepb.SalvageRequest.step:type_name -> dorisgo.bepb.SalvageRequest.Step
+	59,  // 38: dorisgo.bepb.SalvageReply.lost:type_name -> dorisgo.bepb.LostRowset
+	20,  // 39: dorisgo.bepb.PinFilesRequest.columns:type_name -> dorisgo.bepb.ColumnDesc
+	60,  // 40: dorisgo.bepb.PinFilesRequest.tablets:type_name -> dorisgo.bepb.ScanTablet
+	116, // 41: dorisgo.bepb.PinFilesRequest.known:type_name -> dorisgo.bepb.PinFilesRequest.KnownEntry
+	63,  // 42: dorisgo.bepb.LookupRequest.reads:type_name -> dorisgo.bepb.TableLookup
+	20,  // 43: dorisgo.bepb.TableLookup.columns:type_name -> dorisgo.bepb.ColumnDesc
+	64,  // 44: dorisgo.bepb.TableLookup.tablets:type_name -> dorisgo.bepb.TabletLookup
+	60,  // 45: dorisgo.bepb.TabletLookup.tablet:type_name -> dorisgo.bepb.ScanTablet
+	66,  // 46: dorisgo.bepb.LookupReply.reads:type_name -> dorisgo.bepb.LookupRows
+	20,  // 47: dorisgo.bepb.QueryTable.columns:type_name -> dorisgo.bepb.ColumnDesc
+	60,  // 48: dorisgo.bepb.QueryTable.tablets:type_name -> dorisgo.bepb.ScanTablet
+	81,  // 49: dorisgo.bepb.QueryTable.parts:type_name -> dorisgo.bepb.QueryPart
+	20,  // 50: dorisgo.bepb.QueryTable.keys:type_name -> dorisgo.bepb.ColumnDesc
+	78,  // 51: dorisgo.bepb.QueryTable.words:type_name -> dorisgo.bepb.WordCondition
+	73,  // 52: dorisgo.bepb.QueryTable.domains:type_name -> dorisgo.bepb.ColumnDomain
+	74,  // 53: dorisgo.bepb.QueryTable.shortcut:type_name -> dorisgo.bepb.Shortcut
+	71,  // 54: dorisgo.bepb.QueryTable.view:type_name -> dorisgo.bepb.ViewMatch
+	70,  // 55: dorisgo.bepb.QueryTable.patterns:type_name -> dorisgo.bepb.ColumnPattern
+	69,  // 56: dorisgo.bepb.QueryTable.path_tests:type_name -> dorisgo.bepb.PathTest
+	68,  // 57: dorisgo.bepb.QueryTable.prefilter:type_name -> dorisgo.bepb.Prefilter
+	73,  // 58: dorisgo.bepb.PathTest.values:type_name -> dorisgo.bepb.ColumnDomain
+	73,  // 59: dorisgo.bepb.ViewMatch.times:type_name -> dorisgo.bepb.ColumnDomain
+	72,  // 60: dorisgo.bepb.ViewMatch.edits:type_name -> dorisgo.bepb.SqlEdit
+	75,  // 61: dorisgo.bepb.Shortcut.first:type_name -> dorisgo.bepb.FirstRows
+	76,  // 62: dorisgo.bepb.Shortcut.summary:type_name -> dorisgo.bepb.Summary
+	73,  // 63: dorisgo.bepb.FirstRows.regular:type_name -> dorisgo.bepb.ColumnDomain
+	77,  // 64: dorisgo.bepb.Summary.extremes:type_name -> dorisgo.bepb.Extreme
+	78,  // 65: dorisgo.bepb.WordCondition.operands:type_name -> dorisgo.bepb.WordCondition
+	79,  // 66: dorisgo.bepb.WordCondition.search:type_name -> dorisgo.bepb.TextSearch
+	82,  // 67: dorisgo.bepb.SharedQuery.query:type_name -> dorisgo.bepb.QueryRequest
+	82,  // 68: dorisgo.bepb.QueryPart.query:type_name -> dorisgo.bepb.QueryRequest
+	80,  // 69: dorisgo.bepb.QueryRequest.shared:type_name -> dorisgo.bepb.SharedQuery
+	67,  // 70: dorisgo.bepb.QueryRequest.tables:type_name -> dorisgo.bepb.QueryTable
+	20,  // 71: dorisgo.bepb.QueryRequest.result_types:type_name -> dorisgo.bepb.ColumnDesc
+	84,  // 72: dorisgo.bepb.QueryRequest.files:type_name -> dorisgo.bepb.FileScan
+	85,  // 73: dorisgo.bepb.QueryRequest.outfile:type_name -> dorisgo.bepb.Outfile
+	83,  // 74: dorisgo.bepb.QueryRequest.sorted_picks:type_name -> dorisgo.bepb.SortedPicks
+	117, // 75: dorisgo.bepb.FileScan.properties:type_name -> dorisgo.bepb.FileScan.PropertiesEntry
+	20,  // 76: dorisgo.bepb.FileScan.wanted:type_name -> dorisgo.bepb.ColumnDesc
+	118, // 77: dorisgo.bepb.Outfile.properties:type_name -> dorisgo.bepb.Outfile.PropertiesEntry
+	20,  // 78: dorisgo.bepb.QueryChunk.columns:type_name -> dorisgo.bepb.ColumnDesc
+	89,  // 79: dorisgo.bepb.QueryChunk.profiles:type_name -> dorisgo.bepb.FragmentProfile
+	119, // 80: dorisgo.bepb.Vitals.peers:type_name -> dorisgo.bepb.Vitals.PeersEntry
+	120, // 81: dorisgo.bepb.Vitals.frontends:type_name -> dorisgo.bepb.Vitals.FrontendsEntry
+	121, // 82: dorisgo.bepb.Vitals.disks:type_name -> dorisgo.bepb.Vitals.DisksEntry
+	122, // 83: dorisgo.bepb.StatusReply.wals:type_name -> dorisgo.bepb.StatusReply.WalsEntry
+	100, // 84: dorisgo.bepb.StatusReply.tables:type_name -> dorisgo.bepb.TableActivity
+	102, // 85: dorisgo.bepb.StatusReply.seconds:type_name -> dorisgo.bepb.LoadSecond
+	97,  // 86: dorisgo.bepb.StatusReply.vitals:type_name -> dorisgo.bepb.Vitals
+	101, // 87: dorisgo.bepb.TableActivity.groups:type_name -> dorisgo.bepb.OpenGroup
+	105, // 88: dorisgo.bepb.TrashReply.roots:type_name -> dorisgo.bepb.RootTrash
+	108, // 89: dorisgo.bepb.StreamLoadsReply.records:type_name -> dorisgo.bepb.StreamLoadRecord
+	98,  // 90: dorisgo.bepb.Vitals.PeersEntry.value:type_name -> dorisgo.bepb.Probe
+	98,  // 91: dorisgo.bepb.Vitals.FrontendsEntry.value:type_name -> dorisgo.bepb.Probe
+	98,  // 92: dorisgo.bepb.Vitals.DisksEntry.value:type_name -> dorisgo.bepb.Probe
+	27,  // 93: dorisgo.bepb.Backend.WriteRowsets:input_type -> dorisgo.bepb.WriteRowsetsRequest
+	82,  // 94: dorisgo.bepb.Backend.Query:input_type -> dorisgo.bepb.QueryRequest
+	87,  // 95: dorisgo.bepb.Backend.Cost:input_type -> dorisgo.bepb.CostRequest
+	96,  // 96: dorisgo.bepb.Backend.Status:input_type -> dorisgo.bepb.StatusRequest
+	7,   // 97: dorisgo.bepb.Backend.Groups:input_type -> dorisgo.bepb.GroupsRequest
+	94,  // 98: dorisgo.bepb.Backend.AwaitCatalog:input_type -> dorisgo.bepb.AwaitCatalogRequest
+	90,  // 99: dorisgo.bepb.Backend.Seal:input_type -> dorisgo.bepb.SealRequest
+	42,  // 100: dorisgo.bepb.Backend.CloneTablet:input_type -> dorisgo.bepb.CloneTabletRequest
+	44,  // 101: dorisgo.bepb.Backend.FetchTablet:input_type -> dorisgo.bepb.FetchTabletRequest
+	48,  // 102: dorisgo.bepb.Backend.CheckTablet:input_type -> dorisgo.bepb.CheckTabletRequest
+	23,  // 103: dorisgo.bepb.Backend.HasKeys:input_type -> dorisgo.bepb.HasKeysRequest
+	25,  // 104: dorisgo.bepb.Backend.CopyTablet:input_type -> dorisgo.bepb.CopyTabletRequest
+	50,  // 105: dorisgo.bepb.Backend.BuildIndex:input_type -> dorisgo.bepb.BuildIndexRequest
+	52,  // 106: dorisgo.bepb.Backend.Purge:input_type -> dorisgo.bepb.PurgeRequest
+	109, // 107: dorisgo.bepb.Backend.MeasureTablet:input_type -> dorisgo.bepb.MeasureTabletRequest
+	55,  // 108: dorisgo.bepb.Backend.DistrustReplica:input_type -> dorisgo.bepb.DistrustReplicaRequest
+	57,  // 109: dorisgo.bepb.Backend.Salvage:input_type -> dorisgo.bepb.SalvageRequest
+	31,  // 110: dorisgo.bepb.Backend.Partitions:input_type -> dorisgo.bepb.PartitionsRequest
+	123, // 111: dorisgo.bepb.Backend.UseRepository:input_type -> dorisgo.bepb.RepositoryRequest
+	124, // 112: dorisgo.bepb.Backend.SaveTablets:input_type -> dorisgo.bepb.SaveTabletsRequest
+	125, // 113: dorisgo.bepb.Backend.RestoreTablet:input_type -> dorisgo.bepb.RestoreTabletRequest
+	103, // 114: dorisgo.bepb.Backend.Trash:input_type -> dorisgo.bepb.TrashRequest
+	106, // 115: dorisgo.bepb.Backend.StreamLoads:input_type -> dorisgo.bepb.StreamLoadsRequest
+	10,  // 116: dorisgo.bepb.Backend.Insert:input_type -> dorisgo.bepb.InsertRequest
+	17,  // 117: dorisgo.bepb.Backend.LoadData:input_type -> dorisgo.bepb.LoadDataRequest
+	13,  // 118: dorisgo.bepb.Backend.DirectWrite:input_type -> dorisgo.bepb.DirectWriteRequest
+	61,  // 119: dorisgo.bepb.Backend.PinFiles:input_type -> dorisgo.bepb.PinFilesRequest
+	126, // 120: dorisgo.bepb.Backend.RenewFiles:input_type -> dorisgo.bepb.RenewFilesRequest
+	127, // 121: dorisgo.bepb.Backend.CheckJob:input_type -> dorisgo.bepb.CheckJobRequest
+	128, // 122: dorisgo.bepb.Backend.RunTask:input_type -> dorisgo.bepb.RoutineJob
+	129, // 123: dorisgo.bepb.Backend.CoolTablet:input_type -> dorisgo.bepb.CoolTabletRequest
+	130, // 124: dorisgo.bepb.Backend.UseResource:input_type -> dorisgo.bepb.ResourceRequest
+	28,  // 125: dorisgo.bepb.Backend.WriteRowsets:output_type -> dorisgo.bepb.WriteRowsetsReply
+	86,  // 126: dorisgo.bepb.Backend.Query:output_type -> dorisgo.bepb.QueryChunk
+	88,  // 127: dorisgo.bepb.Backend.Cost:output_type -> dorisgo.bepb.QueryCost
+	99,  // 128: dorisgo.bepb.Backend.Status:output_type -> dorisgo.bepb.StatusReply
+	8,   // 129: dorisgo.bepb.Backend.Groups:output_type -> dorisgo.bepb.GroupsReply
+	95,  // 130: dorisgo.bepb.Backend.AwaitCatalog:output_type -> dorisgo.bepb.AwaitCatalogReply
+	91,  // 131: dorisgo.bepb.Backend.Seal:output_type -> dorisgo.bepb.SealReply
+	43,  // 132: dorisgo.bepb.Backend.CloneTablet:output_type -> dorisgo.bepb.CloneTabletReply
+	45,  // 133: dorisgo.bepb.Backend.FetchTablet:output_type -> dorisgo.bepb.FetchTabletChunk
+	49,  // 134: dorisgo.bepb.Backend.CheckTablet:output_type -> dorisgo.bepb.CheckTabletReply
+	24,  // 135: dorisgo.bepb.Backend.HasKeys:output_type -> dorisgo.bepb.HasKeysReply
+	26,  // 136: dorisgo.bepb.Backend.CopyTablet:output_type -> dorisgo.bepb.CopyTabletReply
+	51,  // 137: dorisgo.bepb.Backend.BuildIndex:output_type -> dorisgo.bepb.BuildIndexReply
+	54,  // 138: dorisgo.bepb.Backend.Purge:output_type -> dorisgo.bepb.PurgeReply
+	110, // 139: dorisgo.bepb.Backend.MeasureTablet:output_type -> dorisgo.bepb.MeasureTabletReply
+	56,  // 140: dorisgo.bepb.Backend.DistrustReplica:output_type -> dorisgo.bepb.DistrustReplicaReply
+	58,  // 141: dorisgo.bepb.Backend.Salvage:output_type -> dorisgo.bepb.SalvageReply
+	33,  // 142: dorisgo.bepb.Backend.Partitions:output_type -> dorisgo.bepb.PartitionsReply
+	131, // 143: dorisgo.bepb.Backend.UseRepository:output_type -> dorisgo.bepb.RepositoryReply
+	132, // 144: dorisgo.bepb.Backend.SaveTablets:output_type -> dorisgo.bepb.SavedTablet
+	133, // 145: dorisgo.bepb.Backend.RestoreTablet:output_type -> dorisgo.bepb.RestoreTabletReply
+	104, // 146: dorisgo.bepb.Backend.Trash:output_type -> dorisgo.bepb.TrashReply
+	107, // 147: dorisgo.bepb.Backend.StreamLoads:output_type -> dorisgo.bepb.StreamLoadsReply
+	12,  // 148: dorisgo.bepb.Backend.Insert:output_type -> dorisgo.bepb.InsertReply
+	19,  // 149: dorisgo.bepb.Backend.LoadData:output_type -> dorisgo.bepb.LoadDataReply
+	15,  // 150: dorisgo.bepb.Backend.DirectWrite:output_type -> dorisgo.bepb.DirectReply
+	134, // 151: dorisgo.bepb.Backend.PinFiles:output_type -> dorisgo.bepb.PinFilesReply
+	135, // 152: dorisgo.bepb.Backend.RenewFiles:output_type -> dorisgo.bepb.RenewFilesReply
+	136, // 153: dorisgo.bepb.Backend.CheckJob:output_type -> dorisgo.bepb.KafkaTopic
+	137, // 154: dorisgo.bepb.Backend.RunTask:output_type -> dorisgo.bepb.TaskReport
+	138, // 155: dorisgo.bepb.Backend.CoolTablet:output_type -> dorisgo.bepb.CoolTabletReply
+	139, // 156: dorisgo.bepb.Backend.UseResource:output_type -> dorisgo.bepb.ResourceReply
+	125, // [125:157] is the sub-list for method output_type
+	93,  // [93:125] is the sub-list for method input_type
+	93,  // [93:93] is the sub-list for extension type_name
+	93,  // [93:93] is the sub-list for extension extendee
+	0,   // [0:93] is the sub-list for field type_name
 }
 
 func init() { file_bepb_be_proto_init() }
@@ -9545,16 +9724,16 @@ func file_bepb_be_proto_init() {
 	file_bepb_files_proto_init()
 	file_bepb_routine_proto_init()
 	file_bepb_be_proto_msgTypes[19].OneofWrappers = []any{}
-	file_bepb_be_proto_msgTypes[70].OneofWrappers = []any{}
-	file_bepb_be_proto_msgTypes[71].OneofWrappers = []any{}
-	file_bepb_be_proto_msgTypes[72].OneofWrappers = []any{}
+	file_bepb_be_proto_msgTypes[73].OneofWrappers = []any{}
+	file_bepb_be_proto_msgTypes[74].OneofWrappers = []any{}
+	file_bepb_be_proto_msgTypes[75].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_bepb_be_proto_rawDesc), len(file_bepb_be_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   119,
+			NumMessages:   122,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

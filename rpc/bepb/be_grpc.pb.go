@@ -34,6 +34,7 @@ const (
 	Backend_HasKeys_FullMethodName         = "/dorisgo.bepb.Backend/HasKeys"
 	Backend_CopyTablet_FullMethodName      = "/dorisgo.bepb.Backend/CopyTablet"
 	Backend_BuildIndex_FullMethodName      = "/dorisgo.bepb.Backend/BuildIndex"
+	Backend_Purge_FullMethodName           = "/dorisgo.bepb.Backend/Purge"
 	Backend_MeasureTablet_FullMethodName   = "/dorisgo.bepb.Backend/MeasureTablet"
 	Backend_DistrustReplica_FullMethodName = "/dorisgo.bepb.Backend/DistrustReplica"
 	Backend_Salvage_FullMethodName         = "/dorisgo.bepb.Backend/Salvage"
@@ -83,6 +84,8 @@ type BackendClient interface {
 	CopyTablet(ctx context.Context, in *CopyTabletRequest, opts ...grpc.CallOption) (*CopyTabletReply, error)
 	// BuildIndex gives the files of a replica the word filters of their table's inverted indexes.
 	BuildIndex(ctx context.Context, in *BuildIndexRequest, opts ...grpc.CallOption) (*BuildIndexReply, error)
+	// Purge removes deleted and replaced values from the disks. From feature level 8 on.
+	Purge(ctx context.Context, in *PurgeRequest, opts ...grpc.CallOption) (*PurgeReply, error)
 	// MeasureTablet tells retention what a replica holds.
 	MeasureTablet(ctx context.Context, in *MeasureTabletRequest, opts ...grpc.CallOption) (*MeasureTabletReply, error)
 	// DistrustReplica takes a replica out of service until it is cloned anew: most
@@ -280,6 +283,16 @@ func (c *backendClient) BuildIndex(ctx context.Context, in *BuildIndexRequest, o
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(BuildIndexReply)
 	err := c.cc.Invoke(ctx, Backend_BuildIndex_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *backendClient) Purge(ctx context.Context, in *PurgeRequest, opts ...grpc.CallOption) (*PurgeReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(PurgeReply)
+	err := c.cc.Invoke(ctx, Backend_Purge_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -540,6 +553,8 @@ type BackendServer interface {
 	CopyTablet(context.Context, *CopyTabletRequest) (*CopyTabletReply, error)
 	// BuildIndex gives the files of a replica the word filters of their table's inverted indexes.
 	BuildIndex(context.Context, *BuildIndexRequest) (*BuildIndexReply, error)
+	// Purge removes deleted and replaced values from the disks. From feature level 8 on.
+	Purge(context.Context, *PurgeRequest) (*PurgeReply, error)
 	// MeasureTablet tells retention what a replica holds.
 	MeasureTablet(context.Context, *MeasureTabletRequest) (*MeasureTabletReply, error)
 	// DistrustReplica takes a replica out of service until it is cloned anew: most
@@ -630,6 +645,9 @@ func (UnimplementedBackendServer) CopyTablet(context.Context, *CopyTabletRequest
 }
 func (UnimplementedBackendServer) BuildIndex(context.Context, *BuildIndexRequest) (*BuildIndexReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method BuildIndex not implemented")
+}
+func (UnimplementedBackendServer) Purge(context.Context, *PurgeRequest) (*PurgeReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method Purge not implemented")
 }
 func (UnimplementedBackendServer) MeasureTablet(context.Context, *MeasureTabletRequest) (*MeasureTabletReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method MeasureTablet not implemented")
@@ -911,6 +929,24 @@ func _Backend_BuildIndex_Handler(srv interface{}, ctx context.Context, dec func(
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(BackendServer).BuildIndex(ctx, req.(*BuildIndexRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Backend_Purge_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PurgeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(BackendServer).Purge(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Backend_Purge_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(BackendServer).Purge(ctx, req.(*PurgeRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -1224,6 +1260,10 @@ var Backend_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "BuildIndex",
 			Handler:    _Backend_BuildIndex_Handler,
+		},
+		{
+			MethodName: "Purge",
+			Handler:    _Backend_Purge_Handler,
 		},
 		{
 			MethodName: "MeasureTablet",

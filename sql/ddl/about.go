@@ -186,6 +186,8 @@ func others(s Statement) string {
 		return "ALTER SYSTEM"
 	case *AdminSetConfig:
 		return "ADMIN SET CONFIG"
+	case *AdminCompactTable:
+		return "ADMIN COMPACT TABLE"
 	case *AdminCleanTrash:
 		return "ADMIN CLEAN TRASH"
 	case *AdminConfirmClock:

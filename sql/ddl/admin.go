@@ -26,6 +26,13 @@ func (p *parser) admin() Statement {
 		return &ColdStatement{Verb: "ADMIN CLAIM", Object: Resource, Name: p.nameOrString()}
 	case p.accept("CLEAN", "TRASH"):
 		return &AdminCleanTrash{Backends: p.backendList()}
+	case p.accept("COMPACT", "TABLE"):
+		s := &AdminCompactTable{Name: p.table(), Partitions: p.partitionNames()}
+		if p.accept("WHERE", "TYPE") {
+			p.expectSign('=')
+			p.str()
+		}
+		return s
 	case p.accept("CONFIRM", "CLOCK"):
 		return &AdminConfirmClock{}
 	case p.accept("REPAIR", "TABLE"):

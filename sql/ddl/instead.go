@@ -42,6 +42,7 @@ var missingStatements = []struct{ words, instead string }{
 	{"MERGE INTO", "INSERT ... SELECT replaces or adds the rows of a UNIQUE KEY table, and UPDATE and DELETE do the rest"},
 	{"LOAD LABEL", useS3},
 	{"COPY INTO", useS3},
+	{"OPTIMIZE TABLE", "use ADMIN COMPACT TABLE"},
 	{"EXPORT", "use SELECT ... INTO OUTFILE"},
 }
 

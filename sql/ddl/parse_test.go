@@ -70,6 +70,7 @@ func TestParse(t *testing.T) {
 		{`admin set frontend config ("a" = "1")`, &AdminSetConfig{Config: props{{"a", "1"}}}},
 		{`admin set frontend all configs (a = 'b')`, &AdminSetConfig{All: true, Config: props{{"a", "b"}}}},
 		{"admin repair table d.t partition (p1, p2)", &AdminRepairTable{Name: TableName{DB: "d", Table: "t"}, Partitions: []string{"p1", "p2"}}},
+		{"admin compact table d.t partition p where type = 'BASE'", &AdminCompactTable{Name: TableName{DB: "d", Table: "t"}, Partitions: []string{"p"}}},
 		{"admin cancel repair table t", &AdminRepairTable{Name: TableName{Table: "t"}, Cancel: true}},
 		{`admin salvage tablet 7 properties ("accept_loss" = "true")`, &AdminSalvageTablet{7, props{{"accept_loss", "true"}}}},
 		{"admin confirm clock", &AdminConfirmClock{}},

@@ -203,6 +203,12 @@ type AdminSetConfig struct {
 // AdminCleanTrash is ADMIN CLEAN TRASH [ON (...)]. Without Backends it means all.
 type AdminCleanTrash struct{ Backends []string }
 
+// AdminCompactTable is ADMIN COMPACT TABLE name [PARTITION (...)] [WHERE type = '...']. All types do the same.
+type AdminCompactTable struct {
+	Name       TableName
+	Partitions []string
+}
+
 // AdminConfirmClock is ADMIN CONFIRM CLOCK.
 type AdminConfirmClock struct{}
 

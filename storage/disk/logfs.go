@@ -19,8 +19,8 @@ const (
 // metadata, and take half the time. Pebble gets the same from reusing logs, but only after several full memtables.
 type paddedLogs struct {
 	vfs.FS
-	// While fresh is set, no log is reused, since it would keep its old bytes.
-	fresh *atomic.Bool
+	// While fresh is above 0, no log is reused, since it would keep its old bytes.
+	fresh *atomic.Int32
 }
 
 // Create implements vfs.FS.
@@ -34,7 +34,7 @@ func (fs paddedLogs) Create(name string, category vfs.DiskWriteCategory) (vfs.Fi
 
 // ReuseForWrite implements vfs.FS. Pebble reuses only logs.
 func (fs paddedLogs) ReuseForWrite(old, name string, category vfs.DiskWriteCategory) (vfs.File, error) {
-	if fs.fresh.Load() {
+	if fs.fresh.Load() > 0 {
 		if err := fs.Remove(old); err != nil {
 			return nil, err
 		}

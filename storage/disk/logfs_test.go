@@ -11,7 +11,7 @@ import (
 )
 
 func TestOnlySmallWritesArePadded(t *testing.T) {
-	fs := paddedLogs{vfs.NewMem(), new(atomic.Bool)}
+	fs := paddedLogs{vfs.NewMem(), new(atomic.Int32)}
 	f, err := fs.Create("1.log", vfs.WriteCategoryUnspecified)
 	must(t, err)
 	defer f.Close()

@@ -5,11 +5,16 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 
+	"dorisgo/internal/retry"
 	"dorisgo/storage/record"
 )
+
+// A purge looks every purgePoll whether older snapshots have ended, and at most removalPolls times whether the old tables are gone.
+const purgePoll, removalPolls = 200 * time.Millisecond, 25
 
 // The keys of inline rows lie between these.
 var firstData, endOfData = record.Key(record.KeyData), record.Key(record.KeyData + 1)
@@ -26,24 +31,60 @@ func (r *Root) CompactData(ctx context.Context, rest func()) (done bool, _ error
 	return r.compactRange(ctx, firstData, endOfData, rest)
 }
 
-// Purge has Pebble drop all that was deleted from its logs and tables, and reports whether it got through. Key indexes
-// may be large, so it takes only those of some tablets.
-func (r *Root) Purge(ctx context.Context, tabletIDs []int64, rest func()) (done bool, err error) {
+// Purge has Pebble drop all that was deleted from its logs and tables, and reports whether it got through. It waits for
+// the snapshots that may still read some of that.
+func (r *Root) Purge(ctx context.Context, rest func()) (done bool, err error) {
 	if !r.mayCompact() {
 		return false, nil
 	}
-	// Pebble keeps a few old logs to use them again. These flushes go through all of them.
-	r.freshLogs.Store(true)
-	err = errors.Join(renewMemTables(ctx, r.DB), renewMemTables(ctx, r.DB))
-	r.freshLogs.Store(false)
-	ranges := []pebble.KeyRange{{Start: firstData, End: endOfData}, {Start: record.Key(record.KeyIndex + 1), End: []byte{0xff}}}
-	for _, id := range tabletIDs {
-		ranges = append(ranges, pebble.KeyRange{Start: record.Key(record.KeyIndex, id), End: record.Key(record.KeyIndex, id+1)})
+	// The manifest records the first and the last key of each table. These unused keys take that place in the next ones.
+	b := r.DB.NewBatch()
+	defer b.Close()
+	if err := errors.Join(b.Delete(endOfData, nil), b.Delete([]byte{0xfe}, nil), r.Apply(b), r.Sync()); err != nil {
+		return false, err
 	}
-	for done = err == nil; done && len(ranges) > 0; ranges = ranges[1:] {
-		done, err = r.compactRange(ctx, ranges[0].Start, ranges[0].End, rest)
+	for m := r.DB.Metrics(); m.Snapshots.Count > 0 && m.Snapshots.EarliestSeqNum < b.SeqNum(); m = r.DB.Metrics() {
+		if !retry.Sleep(ctx, purgePoll) {
+			return false, context.Cause(ctx)
+		}
+	}
+	// Pebble keeps a few old logs to use them again. These flushes go through all of them.
+	r.freshLogs.Add(1)
+	err = errors.Join(renewMemTables(ctx, r.DB), renewMemTables(ctx, r.DB))
+	r.freshLogs.Add(-1)
+	if err == nil {
+		done, err = r.compactRange(ctx, []byte{0}, []byte{0xff}, rest)
+	}
+	if !done {
+		return false, err
+	}
+	if err := r.touchTables(); err != nil {
+		return false, err
+	}
+	done, err = r.compactRange(ctx, []byte{0}, []byte{0xff}, rest)
+	for range removalPolls { // Pebble removes the old tables in the background
+		if m := r.DB.Metrics().Table; m.ObsoleteCount+m.ZombieCount == 0 || !retry.Sleep(ctx, purgePoll) {
+			break
+		}
 	}
 	return done, err
+}
+
+// touchTables makes the next compaction rewrite the tables of the lowest level that have deleted keys or old values. Pebble
+// moves a table down as it is if it overlaps no other. So this deletes a key within each, which nothing has ever set.
+func (r *Root) touchTables() error {
+	levels, err := r.DB.SSTables(pebble.WithProperties())
+	if err != nil {
+		return err
+	}
+	b := r.DB.NewBatch()
+	defer b.Close()
+	for _, table := range levels[len(levels)-1] {
+		if table.Properties.NumDeletions+table.Properties.SnapshotPinnedKeys > 0 {
+			err = errors.Join(err, b.Delete(slices.Concat(table.Smallest.UserKey, []byte{0}, r.UUID[:]), nil))
+		}
+	}
+	return errors.Join(err, r.Apply(b))
 }
 
 func (r *Root) compactRange(ctx context.Context, first, end []byte, rest func()) (done bool, _ error) {

@@ -107,7 +107,7 @@ type Root struct {
 	refusal atomic.Pointer[refusal]
 
 	// freshLogs is paddedLogs.fresh.
-	freshLogs atomic.Bool
+	freshLogs atomic.Int32
 }
 
 // Err is why the root is out of service, nil while it is not.

@@ -65,6 +65,16 @@ func (r *Root) ExpireTrash(cutoffMs int64) error {
 	return r.pruneTrash(func(x trashEntry) bool { return x.sinceMs <= cutoffMs || r.mayGoEarly(x) && r.Short() })
 }
 
+// RemoveFromTrash removes the files of some tablets.
+func (r *Root) RemoveFromTrash(tabletIDs []int64) error {
+	return r.pruneTrash(func(x trashEntry) bool {
+		return slices.ContainsFunc(strings.Split(x.name, "-")[1:], func(word string) bool {
+			id, err := strconv.ParseInt(word, 10, 64)
+			return err == nil && slices.Contains(tabletIDs, id)
+		})
+	})
+}
+
 // MeasureTrash counts what an earlier process left in the trash.
 func (r *Root) MeasureTrash() { r.freeTrash(func(trashEntry) bool { return false }) }
 

@@ -23,6 +23,7 @@ import (
 
 	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
+	"dorisgo/internal/retry"
 	"dorisgo/internal/share"
 	"dorisgo/storage/disk"
 	"dorisgo/storage/replica"
@@ -90,6 +91,8 @@ const (
 	// recurringWait is most of the time that a frontend gives a listing. Giving up gains nothing
 	// under steady writes: the next try is for a newer version, which needs as much work.
 	recurringWait = 100 * time.Second
+	// jobPoll is how often ForgetTable looks whether a job has ended.
+	jobPoll = 50 * time.Millisecond
 )
 
 // Storage is the part of a storage.Engine that an Exporter needs.
@@ -139,7 +142,8 @@ func New(s Storage, o Options) *Exporter {
 // cache is what earlier calls found out about a tablet. It holds no rowset for reading.
 type cache struct {
 	// dir takes its files.
-	dir *derivedDir
+	dir     *derivedDir
+	tableID int64
 
 	// Exporter.mu guards these.
 	running *job
@@ -192,7 +196,7 @@ func (e *Exporter) start(ctx context.Context, s *replica.View, req Request) (_ *
 		if e.dirs[s.Root()] == nil {
 			e.dirs[s.Root()] = &derivedDir{root: s.Root()}
 		}
-		c = &cache{dir: e.dirs[s.Root()], keep: keepFiles}
+		c = &cache{dir: e.dirs[s.Root()], tableID: req.TableID, keep: keepFiles}
 		e.caches[s.Handle] = c
 	}
 	err, c.failed = c.failed, nil
@@ -269,6 +273,22 @@ func (e *Exporter) Sweep() {
 	for _, t := range tablets {
 		gone := t.Gone()
 		e.forget(t, gone, func(c *cache) bool { return gone || short[c.dir] || e.opts.Now().Sub(c.used) > c.keep })
+	}
+}
+
+// ForgetTable gives up what was derived from the tablets of a table, once the calls that are under way have ended.
+func (e *Exporter) ForgetTable(ctx context.Context, tableID int64) {
+	e.mu.Lock()
+	caches := maps.Clone(e.caches)
+	e.mu.Unlock()
+	for t, c := range caches {
+		for kept := c.tableID == tableID; kept; {
+			e.forget(t, false, func(now *cache) bool { return now == c })
+			e.mu.Lock()
+			kept = e.caches[t] == c
+			e.mu.Unlock()
+			kept = kept && retry.Sleep(ctx, jobPoll)
+		}
 	}
 }
 

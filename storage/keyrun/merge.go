@@ -11,8 +11,39 @@ import (
 // Merge does one merge of a lane, of at most room bytes, and reports whether one was due. It ends early
 // with an error of check, which it calls now and then. It holds up no reader and no Draft.
 func (s *Set) Merge(lane Lane, room int64, check func() error) (bool, error) {
+	return s.merge(func() List { return s.pick(lane, room) }, check)
+}
+
+// MergeThrough is Merge for the runs with entries through a version, if some are replaced or are deletes. No later version may need
+// the deletes through forget. It reports whether it has to wait for other merges.
+func (s *Set) MergeThrough(version, forget, room int64, check func() error) (waits bool, failed error) {
+	_, err := s.merge(func() List {
+		s.horizon.forget = max(s.horizon.forget, forget)
+		inputs := s.list
+		if i := slices.IndexFunc(inputs, func(r *Run) bool { return r.newest > version }); i >= 0 {
+			inputs = inputs[:i+1]
+		}
+		switch {
+		case len(inputs) > 0 && !inputs.Complete(): // until Adopt
+			waits = true
+		case !slices.ContainsFunc(inputs, func(r *Run) bool { return r.replaced+r.deletes > 0 }):
+		case inputs.size() > room:
+			failed = errors.New("its disk has too little room")
+		case slices.ContainsFunc(inputs, func(r *Run) bool { return r.merging }):
+			waits = true
+		default:
+			return inputs
+		}
+		return nil
+	}, check)
+	return waits, cmp.Or(failed, err)
+}
+
+// merge merges the runs that pick returns under s.mu.
+func (s *Set) merge(pick func() List, check func() error) (bool, error) {
 	s.mu.Lock()
-	inputs, h, resets := s.pick(lane, room).pin(), s.horizon, s.resets
+	inputs := pick().pin()
+	h, resets := s.horizon, s.resets
 	inputs.setMerging(true)
 	s.mu.Unlock()
 	if inputs == nil {

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -442,6 +443,29 @@ func (p *Publish) Finish(b *record.Batch) error {
 		errs = append(errs, b.Delete(p.x.key(sectionUndo, nil), nil))
 	}
 	return errors.Join(errs...)
+}
+
+// ForgetSome removes some of the deletes through a version that the index has in Pebble, and reports whether more may be left.
+// No later version may need them, and no Publish may be under way.
+func (x Index) ForgetSome(through int64) (more bool, _ error) {
+	if x.Runs.Len() > 0 {
+		return false, nil
+	}
+	p, err := x.Publish(Version{Number: math.MaxInt64, Forget: through})
+	if err != nil {
+		return false, err
+	}
+	defer p.Close()
+	err = x.write(func(b *pebble.Batch) error {
+		err := p.forget(b)
+		more = !b.Empty()
+		if !more {
+			return errors.Join(err, b.Delete(x.key(sectionForgot, nil), nil)) // it has a deleted key too
+		}
+		// Pebble's manifest records the first and the last key of each table, which should not be the deleted ones.
+		return errors.Join(err, b.Delete(x.Prefix, nil), b.Delete(x.key(0xff, nil), nil))
+	})
+	return more, err
 }
 
 // forgetLimit is how many more forgotten deletes a publish removes than it changes keys.

@@ -93,6 +93,17 @@ var errOutOfService = errors.New("the replica is out of service")
 
 // MergeKeys is pk.Index.MergeRuns.
 func (t *Replica) MergeKeys(ctx context.Context, lane keyrun.Lane) (bool, error) {
+	room := int64(math.MaxInt64)
+	if lane > 0 {
+		if spare, limited := t.Root.Spare(); limited {
+			room = spare / 2
+		}
+	}
+	return t.mergeRuns(ctx, func(x pk.Index, check func() error) (bool, error) { return x.MergeRuns(lane, room, check) })
+}
+
+// mergeRuns calls merge if the index has runs and is in service. An error of check says that the merge must end.
+func (t *Replica) mergeRuns(ctx context.Context, merge func(x pk.Index, check func() error) (bool, error)) (bool, error) {
 	t.compactMu.RLock()
 	defer t.compactMu.RUnlock()
 	t.mu.Lock()
@@ -107,13 +118,7 @@ func (t *Replica) MergeKeys(ctx context.Context, lane keyrun.Lane) (bool, error)
 	if x.Runs == nil || stopped() {
 		return false, nil
 	}
-	room := int64(math.MaxInt64)
-	if lane > 0 {
-		if spare, limited := t.Root.Spare(); limited {
-			room = spare / 2
-		}
-	}
-	did, err := x.MergeRuns(lane, room, func() error {
+	did, err := merge(x, func() error {
 		if stopped() {
 			return errOutOfService
 		}

@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"slices"
+	"time"
 
 	"dorisgo/storage/pk"
 	"dorisgo/storage/record"
@@ -14,13 +15,13 @@ import (
 // delete marks of their rows, and the entries of the key index that were replaced as long ago.
 func (t *Replica) Sweep() error {
 	t.dropIdleSeries()
-	return errors.Join(t.sweepRowsets(), t.sweepMarks(), t.sweepIndex())
+	return errors.Join(t.sweepRowsets(t.env.Now().Add(-max(t.env.StaleSweep, 0))), t.sweepMarks(), t.sweepIndex())
 }
 
-func (t *Replica) sweepRowsets() error {
+func (t *Replica) sweepRowsets(replacedBy time.Time) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	gone := t.graph.Sweep(t.env.Now().Add(-max(t.env.StaleSweep, 0)).UnixMilli())
+	gone := t.graph.Sweep(replacedBy.UnixMilli())
 	if len(gone) == 0 || t.rec.Dropped() {
 		return nil
 	}
@@ -74,6 +75,11 @@ func (t *Replica) sweepIndex() error {
 	for len(t.visibleSince) > 0 && now-t.visibleSince[0].ms >= t.env.StaleSweep.Milliseconds() {
 		oldest, t.visibleSince = min(t.visibleSince[0].version, visible), t.visibleSince[1:]
 	}
+	return t.trimIndex(oldest)
+}
+
+// trimIndex gives up reads by key below a version. t.mu is held.
+func (t *Replica) trimIndex(oldest int64) error {
 	x, b := t.index(t.indexGen), t.Root.DB.NewBatch()
 	defer b.Close()
 	err := errors.Join(t.measureIndex(), x.Trim(b, oldest))

@@ -116,6 +116,11 @@ var features = []*feature{
 		keys := a.table.oldKeys(a.rng)
 		a.erase(among(keys), oneOf(a.rng, "%s", "%s", "BEGIN; %s; COMMIT"), "DELETE FROM $table WHERE "+isOneOf(keys))
 	}},
+	{name: "ADMIN COMPACT", percent: 50, every: 6 * time.Second, act: func(_ context.Context, a actor) {
+		_, clause, _ := a.somePartition()
+		a.client.maxWait = 20 * time.Second // it takes five at least
+		a.run("ADMIN COMPACT TABLE $table %s", clause)
+	}},
 	{name: "delete sign", percent: 50, needs: []string{"unique key"}, every: 3 * time.Second, act: func(ctx context.Context, a actor) {
 		keys, l := a.table.oldKeys(a.rng), a.table.anyLoad(a.rng)
 		l.columns = "day, k, part, __DORIS_DELETE_SIGN__"

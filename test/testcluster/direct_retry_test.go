@@ -150,8 +150,8 @@ func layoutsOfPoints(s *session, a, b sender) {
 // resentAfterRemoval sends a request again after each of some statements, and then once more. It must bring back just the rows that are gone.
 func resentAfterRemoval(s *session, a, b sender) {
 	const request = "m v=1i 1000000000\nm v=2i 2000000000\nm v=3i 86401000000000"
-	var many strings.Builder // two such conditions are more than the frontends keep
-	for i := range txn.MaxRemovalBytes / 12 {
+	var many strings.Builder // three such conditions are more than the frontends keep
+	for i := range txn.MaxRemovalBytes / 10 {
 		fmt.Fprint(&many, ",", 10+i)
 	}
 	for _, mode := range []string{"async_mode", "sync_mode", "off_mode"} {
@@ -180,7 +180,7 @@ func resentAfterRemoval(s *session, a, b sender) {
 			{"DELETE FROM m PARTITION p19700102000000 WHERE v > 0", true},
 			{"BEGIN; DELETE FROM m WHERE v = 1; INSERT INTO m (time, v) VALUES ('1970-01-01 12:00', 0); COMMIT", true},
 			{"TRUNCATE TABLE m", false},
-			{fmt.Sprintf("BEGIN; DELETE FROM m WHERE v IN (1%s); DELETE FROM m WHERE v IN (2, 3%[1]s); COMMIT", &many), false},
+			{fmt.Sprintf("BEGIN; DELETE FROM m WHERE v IN (1%s); DELETE FROM m WHERE v IN (2%[1]s); DELETE FROM m WHERE v IN (3%[1]s); COMMIT", &many), false},
 			{"DELETE FROM m WHERE came < '$now'", false},
 			{"INSERT OVERWRITE TABLE m SELECT * FROM m WHERE v = 0", false},
 			{"TRUNCATE TABLE m PARTITION (p19700102000000)", true},
