@@ -26,23 +26,23 @@ var errNeedsWAL = errors.New("the load could not be committed at once")
 
 // commitAtOnce reports whether it has answered the load. If it has not, nothing of the load is anywhere.
 func (t *table) commitAtOnce(ctx context.Context, l *Load) (ack Ack, answered bool, err error) {
-	b := t.draftAlone(l)
-	if b == nil {
+	g := t.draftAlone(l)
+	if g == nil {
 		return Ack{}, false, nil
 	}
-	j, start := joined{g: b.group, rows: l.Rows}, time.Now()
-	t.m.wg.Go(b.runAtOnce)
+	j, start := joined{g: g, rows: l.Rows}, time.Now()
 	ack, err = j.wait(ctx)
 	if err != nil && !doriserr.Is(err, doriserr.Unknown) {
-		return Ack{}, time.Since(start) >= joinTimeout, err // no load waits twice for a leader
+		hasNoLeader := !errors.Is(err, errNeedsWAL) && time.Since(start) >= joinTimeout // its group would wait as long again
+		return Ack{}, hasNoLeader, err
 	}
 	t.m.added(l, &j)
 	ack.Async, ack.Visible = err == nil, false // the answer does not depend on the way
 	return ack, true, err
 }
 
-// draftAlone returns a sealed draft with a copy of the load, or nil if the load must join a group.
-func (t *table) draftAlone(l *Load) *batch {
+// draftAlone starts a draft with a copy of the load. It returns nil if the load must join a group.
+func (t *table) draftAlone(l *Load) *group {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	madeFSM, ok := t.mayCommitAtOnce(l)
@@ -60,7 +60,8 @@ func (t *table) draftAlone(l *Load) *batch {
 	b.seen.put(l.id(), place{group: b.number})
 	b.tokens.addParts(l.Parts, 0)
 	t.commits.spend(now, t.m.autoPause(t.id), SealAuto)
-	return b
+	t.m.wg.Go(b.runAtOnce)
+	return b.group
 }
 
 // mayCommitAtOnce is mayDraft for an async load. The table must have no async group here, and its share of commits

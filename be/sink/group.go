@@ -43,7 +43,11 @@ func (g Groups) BeginLate(ctx context.Context, r groupcommit.BeginRequest) (grou
 // CommitGroup implements groupcommit.Drafts.
 func (g Groups) CommitGroup(ctx context.Context, d txn.Draft, t *meta.Table, rows *block.Block, derived txn.Tokens) (groupcommit.Txn, groupcommit.Outcome, error) {
 	d.TimeoutMs = timeoutOf(t).Milliseconds()
-	return g.CommitDraft(ctx, d, t, rows, derived, g.VisibleWait)
+	wait := g.VisibleWait
+	if deadline, ok := ctx.Deadline(); ok { // a slow publish must not look like a failed draft
+		wait = min(wait, time.Until(deadline)/2)
+	}
+	return g.CommitDraft(ctx, d, t, rows, derived, wait)
 }
 
 func timeoutOf(t *meta.Table) time.Duration {

@@ -14,8 +14,8 @@ import (
 	"dorisgo/value"
 )
 
-// addPlain adds all rows of some tablets to a relation. It skips nothing and reads nothing from the
-// cache, so that the answers of other scans can be compared with it.
+// addPlain adds all rows of some tablets to a relation. It skips nothing and reads no values from the
+// cache, so that the answers of other scans can be compared with it. It does share their positions of dead rows.
 func (f *fragment) addPlain(ctx context.Context, in *duck.TableInput, tablets pins) (err error) {
 	cache := &tablescan.Cache{Limit: backgroundCacheBytes}
 	for i := 0; i < len(tablets) && err == nil; i++ {

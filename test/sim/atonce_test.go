@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/rpc/peer"
 )
 
 // forceWAL makes the next commit too late for a quiet table's load, which then opens an async group.
@@ -25,6 +26,7 @@ func TestAQuietTableNeedsAWALOnlyIfItsCommitFails(t *testing.T) {
 			hasWAL bool
 		}{
 			{"nothing fails", commitReply, func(*op) {}, false},
+			{"a publish is slow", event{kind: request, name: peer.PublishService}, func(o *op) { o.delay = 5 * time.Second }, false},
 			{"the answer is lost", commitReply, (*op).lose, false},
 			{"the answer is late", commitReply, func(o *op) { o.delay = 5 * time.Second }, false},
 			{"the command is late", commitRequest, func(o *op) { o.delay = 5 * time.Second }, true},
@@ -43,5 +45,22 @@ func TestAQuietTableNeedsAWALOnlyIfItsCommitFails(t *testing.T) {
 				}
 			})
 		}
+	})
+}
+
+// The load waits for the leader that can tell what became of its draft, and then joins a group.
+func TestAQuietTablesLoadOutlastsAnOutage(t *testing.T) {
+	simulate(t, looping, func(c *cluster) {
+		cl := c.client()
+		cl.warmUp(ungroup)
+		cl.maxWait = 2 * time.Minute
+		c.at(commitRequest, func(o *op) {
+			o.lose()
+			for _, n := range c.fe {
+				n.kill()
+				time.AfterFunc(35*time.Second, n.start)
+			}
+		})
+		cl.mustSend(&load{mode: async, stream: true, at: c.be[0]})
 	})
 }
