@@ -41,54 +41,68 @@ func (e *Entries) Next() bool {
 	if !e.more {
 		return false
 	}
+	// This runs for each member of each row, so it works with offsets, and stores its slices once.
+	b := e.rest
+	start := skipBlanks(b, 0)
 	// A field without a name may be a bare time, whose colons mean something else.
-	e.rest = trimBlanks(e.rest)
-	keyed := e.kind == Map || e.kind == Struct && len(e.rest) > 0 && e.rest[0]-'0' > 9 && e.rest[0] != '-'
-	var after byte
-	e.Key = nil
-	if e.Value, after = e.token(keyed); keyed && after == ':' && len(e.Value) > 0 {
-		e.Key = e.Value
-		e.Value, after = e.token(false)
+	keyed := e.kind == Map || e.kind == Struct && start < len(b) && b[start]-'0' > 9 && b[start] != '-'
+	end, next := tokenEnd(b, start, keyed)
+	var key []byte
+	if keyed && end > start && next < len(b) && b[next] == ':' {
+		key = b[start:end]
+		start = skipBlanks(b, next+1)
+		end, next = tokenEnd(b, start, false)
 	}
-	e.bad = len(e.Value) == 0 || after != ',' && after != 0 || e.kind == Map && e.Key == nil
-	e.more = after == ',' && !e.bad
+	last := next == len(b)
+	e.Key = key
+	e.Value = b[start:end]
+	e.rest = b[min(next+1, len(b)):]
+	e.bad = end == start || !last && b[next] != ',' || e.kind == Map && key == nil
+	e.more = !last && !e.bad
 	return !e.bad
 }
 
-// token reads a token and the byte after it, which is 0 at the end. The token is empty
-// if it is malformed.
-func (e *Entries) token(key bool) (token []byte, after byte) {
-	b, end := trimBlanks(e.rest), 0
+func skipBlanks(b []byte, i int) int {
+	for i < len(b) && b[i] <= ' ' && isBlank(b[i]) {
+		i++
+	}
+	return i
+}
+
+// endsBareToken marks the punctuation. Only in a key is a colon such.
+var endsBareToken = [256]bool{',': true, ':': true, '[': true, ']': true, '{': true, '}': true}
+
+// tokenEnd finds the end of the token at start, and what follows it. A malformed token is empty, or is followed by no comma.
+func tokenEnd(b []byte, start int, key bool) (end, next int) {
 	switch {
-	case len(b) == 0:
-	case isQuote(b[0]):
-		end = quotedEnd(b)
-	case b[0] == '[' || b[0] == '{':
-		end = nestedEnd(b)
+	case start == len(b):
+		return start, start
+	case isQuote(b[start]):
+		end = start + quotedEnd(b[start:])
+	case b[start] == '[' || b[start] == '{':
+		end = start + nestedEnd(b[start:])
 	default:
-		for ; end < len(b) && b[end] != ',' && !(key && b[end] == ':'); end++ {
-			if c := b[end]; c == '[' || c == ']' || c == '{' || c == '}' {
-				return nil, 0
-			}
+		for next = start; next < len(b) && (!endsBareToken[b[next]] || b[next] == ':' && !key); {
+			next++
 		}
-	}
-	if e.rest = trimBlanks(b[end:]); len(e.rest) > 0 {
-		if after, e.rest = e.rest[0], e.rest[1:]; after == 0 {
-			return nil, 0
+		for end = next; end > start && b[end-1] <= ' ' && isBlank(b[end-1]); {
+			end--
 		}
+		return end, next
 	}
-	return trimBlanks(b[:end]), after
+	return end, skipBlanks(b, end)
 }
 
 func isQuote(c byte) bool { return c == '"' || c == '\'' }
 
 // quotedEnd is the length of the quoted text that b starts with, 0 if it never ends.
 func quotedEnd(b []byte) int {
+	quote := b[0]
 	for i := 1; i < len(b); i++ {
 		switch b[i] {
 		case '\\':
 			i++
-		case b[0]:
+		case quote:
 			return i + 1
 		}
 	}

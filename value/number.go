@@ -81,6 +81,19 @@ func scanNumber(b []byte) (n number, ok bool) {
 	return n, ok
 }
 
+// Digits are the parts of a finite number, which alias its text. The exponent is clamped far beyond the length of any text.
+type Digits struct {
+	Negative        bool
+	Whole, Fraction []byte
+	Exponent        int
+}
+
+// ScanNumber takes apart what ParseFloat reads as a finite number, however many digits it has.
+func ScanNumber(b []byte) (_ Digits, ok bool) {
+	n, ok := scanNumber(b)
+	return Digits{n.neg, n.ip, n.fp, n.exp}, ok
+}
+
 func scanExponent(b []byte) (int, bool) {
 	neg := false
 	if len(b) > 0 && (b[0] == '-' || b[0] == '+') {

@@ -3,10 +3,10 @@ package duck
 import "C"
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 	"unsafe"
 
@@ -19,32 +19,131 @@ import (
 // of microseconds. These functions of texts (textFunctions) take them apart and make them,
 // by the rules of package value.
 
-// nested_tokens(value, part) has the tokens of the "keys", the "values" or the "distinct"
-// values of a canonical text, each preceded by a line feed, which no token contains.
+// eachToken yields the tokens of the "keys", the "values" or the "distinct" values of a canonical text.
+// It reports whether the text is well formed, as far as it was read.
+func eachToken(text, part []byte, yield func(token []byte) bool) bool {
+	kind := value.Map // a canonical STRUCT reads as one
+	if len(text) > 0 && text[0] == '[' {
+		kind = value.Array
+	}
+	var seen map[string]bool
+	if string(part) == "distinct" {
+		seen = map[string]bool{}
+	}
+	keys := string(part) == "keys"
+	e := value.NewEntries(kind, text)
+	for e.Next() {
+		token := e.Value
+		if keys {
+			token = e.Key
+		}
+		if seen != nil {
+			if seen[string(token)] {
+				continue
+			}
+			seen[string(token)] = true
+		}
+		if !yield(token) {
+			break
+		}
+	}
+	return !e.Malformed()
+}
+
+// nested_tokens(value, part) has each token after a line feed, which no token contains.
 //
 //export dorisgo_nested_tokens
 func dorisgo_nested_tokens(info, input, output unsafe.Pointer) {
-	eachText(info, input, output, func(a []string) (string, bool) {
-		kind := value.Map // a canonical STRUCT reads as one
-		if strings.HasPrefix(a[0], "[") {
-			kind = value.Array
-		}
-		var out []byte
-		e := value.NewEntries(kind, []byte(a[0]))
-		for seen := map[string]bool{}; e.Next(); {
-			token := e.Value
-			switch a[1] {
-			case "keys":
-				token = e.Key
-			case "distinct":
-				if seen[string(token)] {
-					continue
-				}
-				seen[string(token)] = true
-			}
+	var out []byte
+	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
+		out = out[:0]
+		ok := eachToken(a[0], a[1], func(token []byte) bool {
 			out = append(append(out, '\n'), token...)
+			return true
+		})
+		return out, ok
+	})
+}
+
+// nestedListFunction is nested_list(value, part), the list of the tokens.
+func nestedListFunction(call unsafe.Pointer) function {
+	text := mapping.CreateLogicalType(mapping.TypeVarchar)
+	return function{
+		name: "nested_list", call: call, args: []mapping.LogicalType{text, mapping.CreateLogicalType(mapping.TypeVarchar)}, result: mapping.CreateListType(text),
+		options: []func(mapping.ScalarFunction){mapping.ScalarFunctionSetSpecialHandling},
+	}
+}
+
+// listEntry is where a list lies among the members of its vector.
+type listEntry struct{ offset, length uint64 }
+
+//export dorisgo_nested_list
+func dorisgo_nested_list(info, input, output unsafe.Pointer) {
+	lists := mapping.Vector{Ptr: output}
+	entries := mapping.VectorGetData(lists)
+	members := newTextBatch(mapping.ListVectorGetChild(lists))
+	size, room := 0, 0
+	add := func(token []byte) bool {
+		if size == room {
+			room = max(2*room, vectorSize)
+			members.resize(lists, room)
 		}
-		return string(out), !e.Malformed()
+		if !members.failed {
+			members.add(size, token)
+			size++
+		}
+		return !members.failed
+	}
+	eachRow(input, output, func(row int, a [][]byte) bool {
+		first := size
+		ok := eachToken(a[0], a[1], add)
+		*at[listEntry](entries, row) = listEntry{uint64(first), uint64(size - first)}
+		return ok
+	})
+	members.resize(lists, size)
+	members.finish(info)
+}
+
+// nested_at(value, digits) is the token of a value by its position, from 1 or from -1 at the end.
+//
+//export dorisgo_nested_at
+func dorisgo_nested_at(info, input, output unsafe.Pointer) {
+	eachBytes(info, input, output, func(a [][]byte) (found []byte, ok bool) {
+		n, _ := value.ParseInteger(a[1], value.BigInt) // 0, which is no position, if it is none
+		if n < 0 {
+			n++
+			eachToken(a[0], nil, func([]byte) bool {
+				n++
+				return true
+			})
+		}
+		eachToken(a[0], nil, func(token []byte) bool {
+			n--
+			found = token
+			ok = n == 0
+			return n > 0
+		})
+		return found, ok
+	})
+}
+
+// nested_find(value, part, token) has the digits of the first position of a token, or is NULL.
+//
+//export dorisgo_nested_find
+func dorisgo_nested_find(info, input, output unsafe.Pointer) {
+	var digits []byte
+	eachBytes(info, input, output, func(a [][]byte) (_ []byte, found bool) {
+		if !bytes.Contains(a[0], a[2]) {
+			return nil, false
+		}
+		position := int64(0)
+		eachToken(a[0], a[1], func(token []byte) bool {
+			position++
+			found = bytes.Equal(token, a[2])
+			return !found
+		})
+		digits = strconv.AppendInt(digits[:0], position, 10)
+		return digits, found
 	})
 }
 
@@ -52,10 +151,7 @@ func dorisgo_nested_tokens(info, input, output unsafe.Pointer) {
 //
 //export dorisgo_nested_plain
 func dorisgo_nested_plain(info, input, output unsafe.Pointer) {
-	eachText(info, input, output, func(a []string) (string, bool) {
-		token := []byte(a[0])
-		return string(value.Unquote(token)), !value.IsNullToken(token)
-	})
+	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) { return value.Unquote(a[0]), !value.IsNullToken(a[0]) })
 }
 
 // nested_token(text, member, zone) is the canonical token of a text as a value of a type,
@@ -77,23 +173,25 @@ func nestedToken(info, input, output unsafe.Pointer, byPosition bool) {
 	var shape *value.Shape
 	var loc *time.Location
 	var failed error
-	eachText(info, input, output, func(a []string) (string, bool) {
+	var token []byte
+	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
 		if shape == nil && failed == nil {
-			members := value.Type{Kind: value.Array, Of: a[1]}.Members()
-			if loc, failed = location(a[2]); len(members) == 1 {
+			members := value.Type{Kind: value.Array, Of: string(a[1])}.Members()
+			if loc, failed = location(string(a[2])); len(members) == 1 {
 				shape = value.ShapeOf(members[0].Type)
 			} else {
 				failed = fmt.Errorf("function nested_token: %q is not a type", a[1])
 			}
 		}
 		if failed != nil {
-			return "", false
+			return nil, false
 		}
-		token, err := shape.Append(nil, []byte(a[0]), value.NestedOptions{Loc: loc, ByPosition: byPosition, Lenient: true, Lossy: true})
+		var err error
+		token, err = shape.Append(token[:0], a[0], value.NestedOptions{Loc: loc, ByPosition: byPosition, Lenient: true, Lossy: true})
 		if conv, ok := errors.AsType[*value.ConvError](err); ok && conv.Kind == value.TooLong && conv.Type.Length == 0 {
 			failed = fmt.Errorf("a value of type %s is longer than %d bytes", conv.Type, value.MaxStringLength)
 		}
-		return string(token), err == nil
+		return token, err == nil
 	})
 	if failed != nil {
 		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, failed.Error())

@@ -3,9 +3,9 @@ package duck
 import "C"
 
 import (
+	"bytes"
 	"math"
 	"strconv"
-	"strings"
 	"unsafe"
 
 	"dorisgo/value"
@@ -16,54 +16,57 @@ import (
 //
 //export dorisgo_number_key
 func dorisgo_number_key(info, input, output unsafe.Pointer) {
-	eachText(info, input, output, func(a []string) (string, bool) { return numberKey(a[0]) })
+	var key []byte
+	eachBytes(info, input, output, func(a [][]byte) (_ []byte, ok bool) {
+		key, ok = appendNumberKey(key[:0], a[0])
+		return key, ok
+	})
 }
 
 // The first character of a key. NaN is the greatest number, as elsewhere in the engine.
 const (
-	keyMinusInfinity = "0"
-	keyNegative      = "1"
-	keyZero          = "2"
-	keyPositive      = "3"
-	keyInfinity      = "4"
-	keyNaN           = "5"
+	keyMinusInfinity = '0'
+	keyNegative      = '1'
+	keyZero          = '2'
+	keyPositive      = '3'
+	keyInfinity      = '4'
+	keyNaN           = '5'
 )
 
 // maxKeyExponent is beyond the digits of any text, so that numbers out there are still on the
 // right side of all that are written without an exponent.
 const maxKeyExponent = 1e9
 
-// numberKey is the sign, the place of the point in ten digits, and the significant digits. A
+// appendNumberKey appends the sign, the place of the point in ten digits, and the significant digits. A
 // negative number has their complements, and ends in a character above all digits.
-func numberKey(text string) (string, bool) {
-	f, err := value.ParseFloat([]byte(text), value.Double)
-	digits, exponent := strings.TrimLeft(strings.TrimSpace(text), "+-"), int64(0)
-	switch {
-	case err != nil:
-		return "", false
-	case math.IsNaN(f):
-		return keyNaN, true
-	case digits[0] > '9' && f < 0:
-		return keyMinusInfinity, true
-	case digits[0] > '9':
-		return keyInfinity, true
+func appendNumberKey(dst, text []byte) (_ []byte, ok bool) {
+	n, ok := value.ScanNumber(text)
+	if !ok {
+		switch f, err := value.ParseFloat(text, value.Double); {
+		case err != nil:
+			return dst, false
+		case math.IsNaN(f):
+			return append(dst, keyNaN), true
+		case f < 0:
+			return append(dst, keyMinusInfinity), true
+		}
+		return append(dst, keyInfinity), true
 	}
-	if e := strings.IndexAny(digits, "eE"); e >= 0 {
-		exponent, _ = strconv.ParseInt(digits[e+1:], 10, 64) // the nearest if it is out of range
-		digits, exponent = digits[:e], min(max(exponent, -maxKeyExponent), maxKeyExponent)
+	var room [32]byte
+	digits := append(append(room[:0], n.Whole...), n.Fraction...)
+	if digits = bytes.TrimLeft(digits, "0"); len(digits) == 0 {
+		return append(dst, keyZero), true
 	}
-	whole, fraction, _ := strings.Cut(digits, ".")
-	if digits = strings.TrimLeft(whole+fraction, "0"); digits == "" {
-		return keyZero, true
+	point := min(max(n.Exponent, -maxKeyExponent), maxKeyExponent) + len(digits) - len(n.Fraction)
+	sign := len(dst)
+	dst = strconv.AppendInt(append(dst, keyPositive), int64(5*maxKeyExponent+point), 10)
+	dst = append(dst, bytes.TrimRight(digits, "0")...)
+	if !n.Negative {
+		return dst, true
 	}
-	point := exponent + int64(len(digits)-len(fraction))
-	key := strconv.AppendInt(make([]byte, 0, 64), 5*maxKeyExponent+point, 10)
-	key = append(key, strings.TrimRight(digits, "0")...)
-	if !math.Signbit(f) {
-		return keyPositive + string(key), true
+	for i, d := range dst[sign:] {
+		dst[sign+i] = '9' - d + '0'
 	}
-	for i, d := range key {
-		key[i] = '9' - d + '0'
-	}
-	return keyNegative + string(key) + ":", true
+	dst[sign] = keyNegative
+	return append(dst, ':'), true
 }

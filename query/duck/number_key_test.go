@@ -6,7 +6,18 @@ import (
 	"testing"
 )
 
+func numberKey(text string) (string, bool) {
+	key, ok := appendNumberKey(nil, []byte(text))
+	return string(key), ok
+}
+
 func TestNumberKey(t *testing.T) {
+	// Backends of different releases compare their keys.
+	for text, want := range map[string]string{"012.50": "35000000002125", "-.05e1": "149999999994:"} {
+		if got, _ := numberKey(text); got != want {
+			t.Errorf("%q has the key %q, want %q", text, got, want)
+		}
+	}
 	// The texts of a line spell one number, and the lines ascend.
 	ascending := []string{
 		"-inf|-Infinity", "-1e99999999999999999999", "-1e400", "-1234567890123456789", "-1234567890123456788.5",

@@ -22,6 +22,10 @@ void dorisgo_json_includes(void *, void *, void *);
 void dorisgo_json_compact(void *, void *, void *);
 void dorisgo_json_edit(void *, void *, void *);
 void dorisgo_nested_tokens(void *, void *, void *);
+void dorisgo_nested_at(void *, void *, void *);
+void dorisgo_nested_find(void *, void *, void *);
+void dorisgo_nested_list(void *, void *, void *);
+void dorisgo_url_part(void *, void *, void *);
 void dorisgo_nested_by_name(void *, void *, void *);
 void dorisgo_nested_json(void *, void *, void *);
 void dorisgo_nested_plain(void *, void *, void *);
@@ -70,6 +74,7 @@ func textFunctions() []function {
 		{"digest", 3, C.dorisgo_digest}, {"compress_hex", 1, C.dorisgo_compress}, {"uncompress_hex", 1, C.dorisgo_uncompress},
 		{"form_decode", 1, C.dorisgo_form_decode}, {"initcap", 1, C.dorisgo_initcap}, {"json_includes", 2, C.dorisgo_json_includes},
 		{"nested_tokens", 2, C.dorisgo_nested_tokens}, {"nested_plain", 1, C.dorisgo_nested_plain}, {"nested_token", 3, C.dorisgo_nested_token},
+		{"nested_at", 2, C.dorisgo_nested_at}, {"nested_find", 3, C.dorisgo_nested_find}, {"url_part", 2, C.dorisgo_url_part},
 		{"time_micros", 2, C.dorisgo_time_micros}, {"json_compact", 1, C.dorisgo_json_compact}, {"json_edit", 4, C.dorisgo_json_edit},
 		{"array_cum_sum", 2, C.dorisgo_array_cum_sum}, {"histogram_buckets", 2, C.dorisgo_histogram_buckets}, {"window_funnel", 3, C.dorisgo_window_funnel},
 		{"number_key", 1, C.dorisgo_number_key}, {"nested_json", 2, C.dorisgo_nested_json}, {"nested_by_name", 3, C.dorisgo_nested_by_name},
@@ -86,7 +91,7 @@ func textFunctions() []function {
 		}
 		out = append(out, fn)
 	}
-	return out
+	return append(out, nestedListFunction(C.dorisgo_nested_list))
 }
 
 //export dorisgo_ip_hex
@@ -191,38 +196,40 @@ func eachText(info, input, output unsafe.Pointer, f func(args []string) (string,
 
 // eachBytes is eachText without copies: f gets the engine's own memory, and may return a part of it.
 func eachBytes(info, input, output unsafe.Pointer, f func(args [][]byte) ([]byte, bool)) {
+	results := newTextBatch(mapping.Vector{Ptr: output})
+	eachRow(input, output, func(row int, args [][]byte) bool {
+		if results.failed {
+			return false
+		}
+		s, ok := f(args)
+		if ok {
+			results.add(row, s)
+		}
+		return ok
+	})
+	results.finish(info)
+}
+
+// eachRow calls f for the rows without a NULL among their texts. The others become NULL, as do those that f refuses.
+func eachRow(input, output unsafe.Pointer, f func(row int, args [][]byte) bool) {
 	chunk, out := mapping.DataChunk{Ptr: input}, mapping.Vector{Ptr: output}
 	mapping.VectorEnsureValidityWritable(out)
 	valid := mapping.VectorGetValidity(out)
 	args := make([][]byte, mapping.DataChunkGetColumnCount(chunk))
-	data, masks := make([]unsafe.Pointer, len(args)), make([]unsafe.Pointer, len(args))
-	for c := range args {
-		v := mapping.DataChunkGetVector(chunk, mapping.IdxT(c))
-		data[c], masks[c] = mapping.VectorGetData(v), mapping.VectorGetValidity(v)
+	vectors := make([]vector, len(args))
+	for c := range vectors {
+		vectors[c] = vectorOf(chunk, c)
 	}
-	results := textBatches.Get().(*textBatch)
-	defer textBatches.Put(results)
-	results.reset()
 	for i := range int(mapping.DataChunkGetSize(chunk)) {
-		ok := !results.failed
-		for c, in := range masks {
-			if ok = ok && (in == nil || *at[uint64](in, i/64)&(1<<(i%64)) != 0); ok {
-				args[c] = bytesAt(data[c], i)
+		ok := true
+		for c, v := range vectors {
+			if ok = ok && !v.null(i); ok {
+				args[c] = bytesAt(v.data, i)
 			}
 		}
-		if ok {
-			var s []byte
-			s, ok = f(args)
-			if ok {
-				results.add(out, i, s)
-			}
-		}
-		if !ok {
+		if !ok || !f(i, args) {
 			*at[uint64](valid, i/64) &^= 1 << (i % 64)
 		}
-	}
-	if ok := results.flush(out); !ok {
-		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, noMemory)
 	}
 }
 

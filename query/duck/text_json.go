@@ -3,30 +3,32 @@ package duck
 import "C"
 
 import (
-	"encoding/json"
-	"slices"
+	"bytes"
 	"strconv"
-	"strings"
 	"unsafe"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
+
+	"dorisgo/value"
+	"dorisgo/value/jsonscan"
 )
 
 // DuckDB's json_contains finds the candidate at any depth, MySQL's only at the top.
+// The engine has written both documents, so they are compact, and equal strings have equal escapes.
 //
 //export dorisgo_json_includes
 func dorisgo_json_includes(info, input, output unsafe.Pointer) {
 	left := comparisons(1 << 26)
-	eachText(info, input, output, func(a []string) (string, bool) {
-		var docs [2]any
-		for i := range docs {
-			d := json.NewDecoder(strings.NewReader(a[i]))
-			d.UseNumber()
-			if left < 0 || d.Decode(&docs[i]) != nil {
-				return "", false
+	var answer []byte
+	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
+		const maxDepth = 10_000
+		for _, doc := range a {
+			if end, _ := jsonscan.Value(doc, 0, maxDepth); left < 0 || end != len(doc) { // such as NaN
+				return nil, false
 			}
 		}
-		return strconv.FormatBool(left.includes(docs[0], docs[1])), true
+		answer = strconv.AppendBool(answer[:0], left.includes(a[0], a[1]))
+		return answer, true
 	})
 	if left < 0 {
 		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, "the arrays of json_contains are too long to compare")
@@ -37,44 +39,64 @@ func dorisgo_json_includes(info, input, output unsafe.Pointer) {
 // nothing interrupts a function.
 type comparisons int
 
-func (left *comparisons) includes(target, candidate any) bool {
-	if *left--; *left < 0 {
+func (left *comparisons) includes(target, candidate []byte) bool {
+	*left -= comparisons(1 + len(target)/64)
+	switch {
+	case *left < 0:
 		return false
-	}
-	switch t := target.(type) {
-	case []any:
-		wanted, ok := candidate.([]any)
-		if !ok {
-			wanted = []any{candidate}
-		}
-		for _, w := range wanted {
-			if !slices.ContainsFunc(t, func(have any) bool { return left.includes(have, w) }) {
+	case target[0] == '[' && candidate[0] == '[':
+		for e := value.NewEntries(value.Array, candidate); e.Next(); {
+			if !left.inElement(target, e.Value) {
 				return false
 			}
 		}
 		return true
-	case map[string]any:
-		wanted, ok := candidate.(map[string]any)
-		for key, w := range wanted {
-			if have, found := t[key]; !found || !left.includes(have, w) {
-				return false
-			}
-		}
-		return ok
-	case json.Number:
-		c, ok := candidate.(json.Number)
-		*left -= comparisons((len(t) + len(c)) / 16)
-		return ok && sameNumber(t, c)
+	case target[0] == '[':
+		return left.inElement(target, candidate)
+	case target[0] == '{' && candidate[0] == '{':
+		return left.includesMembers(target, candidate)
+	case target[0] <= '9' && target[0] != '"':
+		*left -= comparisons((len(target) + len(candidate)) / 16)
+		return sameNumber(target, candidate)
 	}
-	return target == candidate
+	return bytes.Equal(target, candidate)
+}
+
+func (left *comparisons) inElement(array, candidate []byte) bool {
+	for e := value.NewEntries(value.Array, array); *left >= 0 && e.Next(); {
+		if left.includes(e.Value, candidate) {
+			return true
+		}
+	}
+	return false
+}
+
+// includesMembers takes the last of equal keys.
+func (left *comparisons) includesMembers(target, candidate []byte) bool {
+	*left -= comparisons(len(candidate) / 64)
+	pairs := map[string]*[2][]byte{}
+	for e := value.NewEntries(value.Map, candidate); e.Next(); {
+		pairs[string(e.Key)] = &[2][]byte{nil, e.Value}
+	}
+	for e := value.NewEntries(value.Map, target); e.Next(); {
+		if pair := pairs[string(e.Key)]; pair != nil {
+			pair[0] = e.Value
+		}
+	}
+	for _, pair := range pairs {
+		if pair[0] == nil || !left.includes(pair[0], pair[1]) {
+			return false
+		}
+	}
+	return true
 }
 
 // sameNumber compares integers by their digits, which a float64 may not hold.
-func sameNumber(a, b json.Number) bool {
-	if !strings.ContainsAny(string(a), ".eE") && !strings.ContainsAny(string(b), ".eE") {
-		return a == b
+func sameNumber(a, b []byte) bool {
+	if !bytes.ContainsAny(a, ".eE") && !bytes.ContainsAny(b, ".eE") {
+		return bytes.Equal(a, b)
 	}
-	x, errX := a.Float64()
-	y, errY := b.Float64()
+	x, errX := strconv.ParseFloat(string(a), 64)
+	y, errY := strconv.ParseFloat(string(b), 64)
 	return errX == nil && errY == nil && x == y
 }

@@ -21,7 +21,7 @@ func TestTextFunctions(t *testing.T) {
 }
 
 func TestIncludesGivesUp(t *testing.T) {
-	list := []any{"a", "b", "c"}
+	list := []byte(`["a","b","c"]`)
 	for left, want := range map[comparisons]bool{7: true, 6: false} {
 		if got := left.includes(list, list); got != want || (left >= 0) != want {
 			t.Errorf("includes is %t with %d comparisons left, want %t", got, left, want)

@@ -159,8 +159,8 @@ func dorisgo_variant_key(info, input, output unsafe.Pointer) {
 			key = append(key[:0], rankDocument)
 		default:
 			// A blank is less than any digit with which a greater number's key goes on.
-			number, _ := numberKey(string(v))
-			key = append(append(append(key[:0], rankNumber), number...), ' ')
+			key, _ = appendNumberKey(append(key[:0], rankNumber), v)
+			key = append(key, ' ')
 		}
 		key = append(key, v...)
 		return key, true

@@ -171,7 +171,7 @@ func atLevel(sorted, count, level *expr.Node) *expr.Node {
 
 // percentileArray has a percentile for each level in an ARRAY.
 func percentileArray(t *translator, a []operand) (operand, error) {
-	levels, err := function.Elements(a[1].With(t.agg("any_value", a[1].Node)))
+	levels, err := t.Elements(a[1].With(t.agg("any_value", a[1].Node)))
 	if err != nil {
 		return operand{}, err
 	}
@@ -408,7 +408,7 @@ func mapAggregate(t *translator, a []operand) (operand, error) {
 // forEach applies an aggregate function to the first elements of ARRAYs, to the second ones, and so on.
 func forEach(build rule) entry {
 	return takes(1, 1, func(t *translator, a []operand) (operand, error) {
-		list, err := function.Elements(a[0])
+		list, err := t.Elements(a[0])
 		err = cmp.Or(err, function.RequireScalars(t.call.Name, list))
 		if err != nil {
 			return operand{}, err

@@ -15,8 +15,8 @@ const maxArrays = 64
 
 // arrayFuncs compare, combine and reshape arrays. Elements of one type are equal if their tokens are, so NULL equals NULL.
 var arrayFuncs = map[string]entry{
-	"arrays_overlap": ofOneType(2, func(_ *Translator, a []Value) (Value, error) {
-		return Typed(BoolType, "CAST(list_has_any($1, $2) AS BOOLEAN)", tokensOf(a[0], elements.name), tokensOf(a[1], elements.name)), nil
+	"arrays_overlap": ofOneType(2, func(t *Translator, a []Value) (Value, error) {
+		return Typed(BoolType, "CAST(list_has_any($1, $2) AS BOOLEAN)", t.tokensOf(a[0], elements.name), t.tokensOf(a[1], elements.name)), nil
 	}),
 	// As in Doris, the elements must follow each other in the same order.
 	"array_contains_all": ofOneType(2, bare(BoolType, "contains(nested_tokens($1, 'values') || chr(10), nested_tokens($2, 'values') || chr(10))", aText, aText).build),
@@ -69,7 +69,7 @@ func ofOneType(most int, build rule) entry {
 // unionOf has each element of some arrays once, in the order of their first appearance.
 func unionOf(t *Translator, a ...Value) (column, error) {
 	all, err := arrayConcat(t, a)
-	return column{tokensOf(all, distinctElements.name), a[0].Type.Members()[0].Type}, err
+	return column{t.tokensOf(all, distinctElements.name), a[0].Type.Members()[0].Type}, err
 }
 
 func arrayUnion(t *Translator, a []Value) (Value, error) {
@@ -86,14 +86,14 @@ func arrayExcept(t *Translator, a []Value) (Value, error) {
 	if err != nil {
 		return Value{}, err
 	}
-	c.tokens = expr.SQL("list_slice($1, len($2) + 1, -1)", c.tokens, tokensOf(a[1], distinctElements.name))
+	c.tokens = expr.SQL("list_slice($1, len($2) + 1, -1)", c.tokens, t.tokensOf(a[1], distinctElements.name))
 	return c.arrayOnce()
 }
 
-func arrayIntersect(_ *Translator, a []Value) (Value, error) {
-	c := column{tokensOf(a[0], elements.name), a[0].Type.Members()[0].Type}
+func arrayIntersect(t *Translator, a []Value) (Value, error) {
+	c := column{t.tokensOf(a[0], elements.name), a[0].Type.Members()[0].Type}
 	for _, x := range a[1:] {
-		c.tokens = expr.SQL("list_intersect($1, $2)", c.tokens, tokensOf(x, elements.name))
+		c.tokens = expr.SQL("list_intersect($1, $2)", c.tokens, t.tokensOf(x, elements.name))
 	}
 	common, err := c.arrayOnce()
 	return strict(common, a...), err
@@ -121,12 +121,12 @@ func arrayDifference(t *Translator, c column, _ []Value) (Value, error) {
 }
 
 // arrayFlatten undoes all levels of nesting. An inner array that is NULL has no elements.
-func arrayFlatten(_ *Translator, c column, _ []Value) (Value, error) {
+func arrayFlatten(t *Translator, c column, _ []Value) (Value, error) {
 	if c.typ == VariantType {
 		return Value{}, doriserr.New(doriserr.Analysis, "array_flatten needs to know the depth of a VARIANT: cast it, as in CAST(v AS ARRAY<ARRAY<INT>>)")
 	}
 	for c.typ.Kind == value.Array {
-		c = column{expr.SQL("flatten($1)", c.each(tokensOf(c.member(), elements.name))), c.typ.Members()[0].Type}
+		c = column{expr.SQL("flatten($1)", c.each(t.tokensOf(c.member(), elements.name))), c.typ.Members()[0].Type}
 	}
 	return c.arrayOnce()
 }
@@ -147,7 +147,7 @@ func (t *Translator) zipped(cols []column, name func(int) string) (Value, error)
 func arrayZip(t *Translator, a []Value) (Value, error) {
 	cols, lengths := make([]column, len(a)), make([]*expr.Node, len(a))
 	for i, x := range a {
-		c, err := elements.of(x)
+		c, err := elements.of(t, x)
 		if err != nil {
 			return Value{}, err
 		}
@@ -162,8 +162,8 @@ func arrayZip(t *Translator, a []Value) (Value, error) {
 }
 
 func mapEntries(t *Translator, a []Value) (Value, error) {
-	keys, errKeys := mapKeys.of(a[0])
-	vals, errValues := mapValues.of(a[0])
+	keys, errKeys := mapKeys.of(t, a[0])
+	vals, errValues := mapValues.of(t, a[0])
 	if err := cmp.Or(errKeys, errValues); err != nil {
 		return Value{}, err
 	}

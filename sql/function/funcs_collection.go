@@ -28,7 +28,7 @@ var nestedFuncs = map[string]entry{
 	"size": takes(1, 1, size), "array_size": takes(1, 1, size), "cardinality": takes(1, 1, size), "map_size": takes(1, 1, size),
 
 	"array_contains":     search(elements, BoolType, "$1 IS NOT NULL"),
-	"array_position":     search(elements, BigType, "COALESCE($1, 0)"),
+	"array_position":     search(elements, BigType, "COALESCE(CAST($1 AS BIGINT), 0)"),
 	"map_contains_key":   search(mapKeys, BoolType, "$1 IS NOT NULL"),
 	"map_contains_value": search(mapValues, BoolType, "$1 IS NOT NULL"),
 
@@ -66,7 +66,7 @@ func splitText(list *expr.Node) column {
 // over is a function of a part of its first argument, and of the others.
 func over(p part, least, most int, build func(*Translator, column, []Value) (Value, error)) entry {
 	return takes(least, most, func(t *Translator, a []Value) (Value, error) {
-		c, err := p.of(a[0])
+		c, err := p.of(t, a[0])
 		if err != nil {
 			return Value{}, err
 		}
@@ -166,11 +166,13 @@ func elementAt(t *Translator, a []Value) (Value, error) {
 	case x.Type.Kind == value.Struct:
 		return structElement(t, a)
 	case x.Type.Kind == value.Array:
-		c, err := elements.of(x)
-		return fromToken(expr.SQL("list_extract($1, $2)", derivedList(c.tokens, x.Node), t.count(a[1])), c.typ), err
+		return fromToken(t.tokenAt(x, t.count(a[1])), x.Type.Members()[0].Type), nil
 	case x.Type.Kind == value.Map:
-		keys, _ := mapKeys.of(x)
-		vals, _ := mapValues.of(x)
+		keys, _ := mapKeys.of(t, x)
+		vals, _ := mapValues.of(t, x)
+		if at := t.find(x, mapKeys, keys, a[1]); at != nil {
+			return fromToken(expr.SQL("nested_at($1, $2)", x.Node, at), vals.typ), nil
+		}
 		keys.tokens, vals.tokens = derivedList(keys.tokens, x.Node), derivedList(vals.tokens, x.Node)
 		at, err := t.position(keys, a[1])
 		return fromToken(expr.SQL("list_extract($1, $2)", vals.tokens, at), vals.typ), err
@@ -201,30 +203,33 @@ func structElement(t *Translator, a []Value) (Value, error) {
 	if i < 0 || i >= len(fields) {
 		return Value{}, doriserr.New(doriserr.Analysis, "the specified field %s was not found in %s", which.Text, a[0].Type)
 	}
-	return fromToken(expr.SQL("list_extract($1, $2)", tokensOf(a[0], "values"), i+1), fields[i].Type), nil
+	return fromToken(t.tokenAt(a[0], expr.SQL("$1", i+1)), fields[i].Type), nil
 }
 
-func size(_ *Translator, a []Value) (Value, error) {
+func size(t *Translator, a []Value) (Value, error) {
 	if a[0].Type.IsJSON() {
 		members := Typed(StringType, "(CASE WHEN left($1, 1) IN ('[', '{') THEN $1 END)", asVariant(a[0]).Node)
-		return Typed(BigType, "len($1)", tokensOf(members, "values")), nil
+		return Typed(BigType, "len($1)", t.tokensOf(members, "values")), nil
 	}
 	if k := a[0].Type.Kind; k != value.Array && k != value.Map && !a[0].Null {
 		return Value{}, wrongType(a[0], "an ARRAY or a MAP")
 	}
-	return Typed(BigType, "len($1)", tokensOf(a[0], "values")), nil
+	return Typed(BigType, "len($1)", t.tokensOf(a[0], "values")), nil
 }
 
 // search is a function of $1, the position of its second argument in a part of its first.
 // It is NULL only if the first is.
 func search(p part, typ value.Type, sql expr.Template) entry {
 	return takes(2, 2, func(t *Translator, a []Value) (Value, error) {
-		c, err := p.of(a[0])
+		c, err := p.of(t, a[0])
 		if err != nil {
 			return Value{}, err
 		}
 		c.tokens = derivedList(c.tokens, a[0].Node)
-		at, err := t.position(c, a[1])
+		at := t.find(a[0], p, c, a[1])
+		if at == nil {
+			at, err = t.position(c, a[1])
+		}
 		return Typed(typ, "CAST(CASE WHEN $1 IS NOT NULL THEN $2 END AS $3)", a[0].Node, expr.SQL(sql, at), typ), err
 	})
 }
@@ -400,7 +405,7 @@ func arraySort(_ *Translator, c column, _ []Value) (Value, error) {
 }
 
 // arrayConcat is NULL if an argument is.
-func arrayConcat(_ *Translator, a []Value) (Value, error) {
+func arrayConcat(t *Translator, a []Value) (Value, error) {
 	if !slices.ContainsFunc(a, func(x Value) bool { return !x.Null }) {
 		return Null, nil
 	}
@@ -408,7 +413,7 @@ func arrayConcat(_ *Translator, a []Value) (Value, error) {
 	if err != nil {
 		return Value{}, err
 	}
-	lists := each(a, func(x Value) *expr.Node { return tokensOf(x, elements.name) })
+	lists := each(a, func(x Value) *expr.Node { return t.tokensOf(x, elements.name) })
 	return column{chained(lists), a[0].Type.Members()[0].Type}.array()
 }
 
@@ -429,13 +434,13 @@ func (t *Translator) exploded(name string, args []Value, names int) (cols []colu
 	case name == "explode_bitmap" && len(args) == 1:
 		return []column{t.bitmapMembers(args[0])}, nil
 	case name == "posexplode" && len(args) == 1:
-		return numbered(args[0], names)
+		return t.numbered(args[0], names)
 	case name == "explode_map" && len(args) == 1:
 		parts = []part{mapKeys, mapValues}
 	case name == "explode_variant_array" && len(args) == 1:
-		return []column{variantElements(args[0])}, nil
+		args = []Value{asVariant(args[0])}
 	case jsonArrayTypes[name].Kind != value.Invalid && len(args) == 1:
-		c := column{tokensOf(onlyArray(AsJSON(args[0])), elements.name), jsonType}
+		c := column{t.tokensOf(onlyArray(AsJSON(args[0])), elements.name), jsonType}
 		switch typ := jsonArrayTypes[name]; typ {
 		case jsonType:
 		case StringType:
@@ -449,7 +454,7 @@ func (t *Translator) exploded(name string, args []Value, names int) (cols []colu
 			"explode_bitmap(bitmap), explode_variant_array(variant) or explode_json_array_int, _double, _string and _json(json), not this call of %s", name)
 	}
 	for _, p := range parts {
-		c, err := p.of(args[0])
+		c, err := p.of(t, args[0])
 		if err != nil {
 			return nil, err
 		}
@@ -459,8 +464,8 @@ func (t *Translator) exploded(name string, args []Value, names int) (cols []colu
 }
 
 // numbered are the positions in an ARRAY, from 0, and its elements. Under one name they make a STRUCT.
-func numbered(array Value, names int) ([]column, error) {
-	c, err := elements.of(array)
+func (t *Translator) numbered(array Value, names int) ([]column, error) {
+	c, err := elements.of(t, array)
 	if err != nil || names > 1 {
 		return []column{{expr.SQL("CAST(range(len($1)) AS VARCHAR[])", c.tokens), IntType}, c}, err
 	}

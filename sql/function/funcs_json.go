@@ -47,7 +47,7 @@ var jsonFuncs = map[string]entry{
 	"json_contains_path":    orNull(BoolType, takes(3, syntax.MaxDepth, jsonContainsPath)),
 	"json_type":             atPath(StringType, jsonTypeName, aDocument),
 	"json_keys":             atPath(jsonType, "CASE WHEN json_type($1) = 'OBJECT' THEN to_json(json_keys($1)) END", aDocument),
-	"json_contains":         atPath(BoolType, "json_includes(json($1), json($2))", aDocument, aDocument),
+	"json_contains":         takes(2, 3, jsonContains),
 	"json_quote":            formula(StringType, "to_json($1)", aText),
 	"json_parse": takes(1, 1, func(t *Translator, a []Value) (Value, error) {
 		s := AsText(a[0])
@@ -172,6 +172,17 @@ func hasPath(t *Translator, doc, path Value) Value {
 		return Typed(BoolType, "(len(json_extract($1, $2)) > 0)", aDocument(t, doc), enginePath(path.Literal.Text))
 	}
 	return Typed(BoolType, "CAST(json_exists($1, $2) AS BOOLEAN)", aDocument(t, doc), aPath(t, path))
+}
+
+// jsonContains has the engine write both documents, so that equal strings have equal texts.
+func jsonContains(t *Translator, a []Value) (Value, error) {
+	whole, _ := StringLiteral("$") // it is valid
+	path := whole
+	if len(a) == 3 {
+		path = a[2]
+	}
+	aPath(t, path) // refuses wildcards
+	return Typed(BoolType, "CAST(json_includes($1, $2) AS BOOLEAN)", jsonPath(t, []Value{a[0], path}, "json_extract"), jsonPath(t, []Value{a[1], whole}, "json_extract")), nil
 }
 
 // jsonContainsPath reports whether a document has one or all of some paths.

@@ -85,7 +85,7 @@ func mapApply(t *Translator, _ []column, m mapping) (Value, error) {
 		return Value{}, err
 	}
 	entries := expr.SQL("list_transform($1, lambda __e: CASE WHEN __e IS NULL THEN $2 ELSE __e[1] || ':' || __e[2] END)",
-		m.each(tokensOf(m.value, "values")), t.Failure(expr.Quote(want)))
+		m.each(t.tokensOf(m.value, "values")), t.Failure(expr.Quote(want)))
 	return Value{Node: TokenOf(Typed(StringType, "('{' || $1 || '}')", joinOnce(entries, expr.SQL("', '"))), typ), Type: typ}, nil
 }
 

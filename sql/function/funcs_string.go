@@ -208,7 +208,7 @@ func reverse(t *Translator, a []Value) (Value, error) {
 	if x.Type.Kind != value.Array && !x.Type.IsJSON() || x.Null {
 		return Typed(StringType, reversing(func(back reverser) expr.Template { return back("$1") }), AsText(x)), RequireScalars("reverse", x)
 	}
-	c, _ := elements.of(x)
+	c, _ := elements.of(t, x)
 	c.tokens = expr.SQL("list_reverse($1)", c.tokens)
 	if !x.Type.IsJSON() {
 		return c.array()
@@ -248,7 +248,7 @@ func concatWith(t *Translator, a []Value) (Value, error) {
 			c := variantElements(x)
 			lists[i] = expr.SQL("COALESCE($1, $2)", c.each(AsText(c.member())), lists[i])
 		} else if mayBeArray(x) {
-			c, _ := elements.of(x)
+			c, _ := elements.of(t, x)
 			lists[i] = c.each(expr.SQL("nested_plain(__e)"))
 		}
 	}

@@ -28,7 +28,7 @@ var urlFuncs = map[string]entry{
 	"url_decode":            formula(StringType, "form_decode($1)", aText),
 }
 
-// urlParts are patterns whose group is the part. They do not match a URL that lacks it.
+// urlParts are patterns whose group is the part, for backends that lack url_part. They do not match a URL that lacks it.
 var urlParts = map[string]string{
 	"PROTOCOL":  `^([^/?#]*)://`,
 	"AUTHORITY": `^[^/?#]*://([^/?#]*)`,
@@ -45,9 +45,13 @@ func parseURL(t *Translator, a []Value) (Value, error) {
 	if a[1].Null {
 		return t.Cast(Null, StringType)
 	}
-	pattern, ok := urlParts[strings.ToUpper(LiteralText(a[1]))]
+	name := strings.ToUpper(LiteralText(a[1]))
+	pattern, ok := urlParts[name]
 	if !ok {
 		return Value{}, doriserr.New(doriserr.Analysis, "the part of parse_url must be one of the constants %s", strings.Join(slices.Sorted(maps.Keys(urlParts)), ", "))
+	}
+	if t.HasLevel(inPlaceLevel) {
+		return Typed(StringType, "url_part($1, $2)", AsText(a[0]), expr.Quote(name)), nil
 	}
 	return Typed(StringType, "CAST(list_extract(regexp_extract_all(trim($1), $2, 1), 1) AS VARCHAR)", AsText(a[0]), expr.Quote(pattern)), nil
 }

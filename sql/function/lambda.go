@@ -50,7 +50,7 @@ func (t *Translator) operandsOf(args []Value, parts []part) (*operands, error) {
 		columns, lists := make([]column, len(parts)), make([]*expr.Node, len(parts))
 		for i, p := range parts {
 			var err error
-			if columns[i], err = p.of(x); err != nil {
+			if columns[i], err = p.of(t, x); err != nil {
 				return nil, err
 			}
 			// Without the cast a constant NULL would lose its type.

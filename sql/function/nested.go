@@ -143,6 +143,9 @@ func fromToken(token *expr.Node, typ value.Type) Value {
 	case typ.IsVar():
 		return Value{Node: plain.Node, Type: typ}
 	}
+	if ClassOf(typ).Numeric() { // only null is no number
+		return Typed(typ, "TRY_CAST($1 AS $2)", token, typ)
+	}
 	return Typed(typ.Local(), "CAST($1 AS $2)", plain.Node, typ)
 }
 
@@ -154,8 +157,40 @@ type column struct {
 	typ    value.Type
 }
 
-func tokensOf(x Value, part string) *expr.Node {
+// inPlaceLevel is the feature level from which backends take a nested value or a URL apart in one pass.
+const inPlaceLevel = 8
+
+func (t *Translator) tokensOf(x Value, part string) *expr.Node {
+	if !t.HasLevel(inPlaceLevel) {
+		return splitTokens(x, part)
+	}
+	return expr.SQL("nested_list($1, '$2')", AsText(x), part)
+}
+
+// splitTokens is tokensOf for backends of any level.
+func splitTokens(x Value, part string) *expr.Node {
 	return expr.SQL("list_slice(string_split(nested_tokens($1, '$2'), chr(10)), 2, -1)", AsText(x), part)
+}
+
+// tokenAt is a token of an ARRAY or a STRUCT. For a position that varies, as in a lambda, the list can be made once.
+func (t *Translator) tokenAt(x Value, position *expr.Node) *expr.Node {
+	if position.IsConstant() && t.HasLevel(inPlaceLevel) {
+		return expr.SQL("nested_at($1, CAST($2 AS VARCHAR))", x.Node, position)
+	}
+	return expr.SQL("list_extract($1, $2)", derivedList(t.tokensOf(x, elements.name), x.Node), position)
+}
+
+// find is position for a constant that equals a member only if their tokens are equal, and otherwise nil. It gives digits.
+func (t *Translator) find(x Value, p part, c column, wanted Value) *expr.Node {
+	typ := StringType
+	if wanted.Class() == IntegerClass {
+		typ = largeType
+	}
+	if ClassOf(c.typ) != ClassOf(typ) || wanted.Class() != ClassOf(typ) || c.typ.IsJSON() || wanted.Type.IsJSON() || wanted.Type.IsSet() ||
+		!wanted.Node.IsConstant() || !t.HasLevel(inPlaceLevel) {
+		return nil
+	}
+	return expr.SQL("nested_find($1, '$2', $3)", x.Node, p.name, MemberOf(wanted, typ))
 }
 
 // part selects a column of a function's argument.
@@ -172,17 +207,17 @@ var (
 	mapValues        = part{value.Map, 1, "values"}
 )
 
-func (p part) of(x Value) (column, error) {
+func (p part) of(t *Translator, x Value) (column, error) {
 	if x.Null {
-		return column{tokens: tokensOf(x, p.name)}, nil
+		return column{tokens: t.tokensOf(x, p.name)}, nil
 	}
 	if x.Type.IsJSON() && p.kind == value.Array {
-		return column{tokensOf(onlyArray(asVariant(x)), p.name), VariantType}, nil
+		return column{t.tokensOf(onlyArray(asVariant(x)), p.name), VariantType}, nil
 	}
 	if x.Type.Kind != p.kind {
 		return column{}, wrongType(x, "of type "+strings.ToUpper(value.Type{Kind: p.kind}.Name()))
 	}
-	return column{tokensOf(x, p.name), x.Type.Members()[p.member].Type}, nil
+	return column{t.tokensOf(x, p.name), x.Type.Members()[p.member].Type}, nil
 }
 
 func wrongType(x Value, want string) error {
@@ -209,8 +244,8 @@ func (c column) values() *expr.Node { return c.each(c.member().Node) }
 func (c column) array() (Value, error) { return ArrayOf(c.typ, joinList(c.tokens, expr.SQL("', '"))) }
 
 // Elements turns an ARRAY into a list of the engine. The result's Type is that of the elements.
-func Elements(array Value) (Value, error) {
-	c, err := elements.of(array)
+func (t *Translator) Elements(array Value) (Value, error) {
+	c, err := elements.of(t, array)
 	return Value{Node: c.values(), Type: c.member().Type}, err
 }
 

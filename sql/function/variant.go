@@ -36,8 +36,7 @@ func onlyArray(doc Value) Value {
 
 // variantElements are those of an array of any kind, or of a text that spells one.
 func variantElements(x Value) column {
-	c, _ := elements.of(asVariant(x)) // a VARIANT has elements
-	return c
+	return column{splitTokens(onlyArray(asVariant(x)), elements.name), VariantType}
 }
 
 // asVariant reads a text as a column of the type does, or gives NULL. Any other value is what

@@ -180,7 +180,7 @@ func TestAggregatesMultiplyNothing(t *testing.T) {
 	}
 	for _, name := range effort.Sample(slices.Concat(documented(t, "Aggregate"), documented(t, "Window")), 3) {
 		accepted := strings.HasPrefix(name, "grouping") // it only names a key
-		for _, args := range []string{"", "2", "$", "$, 1", "$, $", "$, [$]", "[$]", "1, 'fixed', from_second($), $", "'(?1)', from_second($), $", "DISTINCT $ ORDER BY $", "to_bitmap($)", "hll_hash($)", "to_bitmap($), $, 1"} {
+		for _, args := range []string{"", "2", "$", "$, 1", "$, $", "$, $, 1", "$, [$]", "[$]", "1, 'fixed', from_second($), $", "'(?1)', from_second($), $", "DISTINCT $ ORDER BY $", "to_bitmap($)", "hll_hash($)", "to_bitmap($), $, 1"} {
 			for _, over := range []string{"", " OVER (ORDER BY $)"} {
 				call := "CAST(CAST(" + sizeOfSet[name] + "(" + name + "(" + args + ")" + over + ") AS STRING) AS DECIMAL(9, 2))"
 				level := func(x, from string) string {
