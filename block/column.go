@@ -65,18 +65,23 @@ func (c *Column) Raw(i int) []byte {
 // Int64 is value i of an integer-like column (Boolean to BigInt, Date as days
 // since 1970-01-01, DateTime as microseconds since then, Time as microseconds).
 func (c *Column) Int64(i int) int64 {
-	p := c.Raw(i)
-	switch c.width {
+	if c.width == 0 || c.width > 8 {
+		panic(fmt.Sprintf("block: Int64 of a %s column", c.typ))
+	}
+	return signedOf(c.Raw(i))
+}
+
+// signedOf reads an integer of 1, 2, 4 or 8 bytes.
+func signedOf(p []byte) int64 {
+	switch len(p) {
 	case 1:
 		return int64(int8(p[0]))
 	case 2:
 		return int64(int16(binary.LittleEndian.Uint16(p)))
 	case 4:
 		return int64(int32(binary.LittleEndian.Uint32(p)))
-	case 8:
-		return int64(binary.LittleEndian.Uint64(p))
 	}
-	panic(fmt.Sprintf("block: Int64 of a %s column", c.typ))
+	return int64(binary.LittleEndian.Uint64(p))
 }
 
 // Float64 is value i of a Float or Double column.

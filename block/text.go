@@ -48,8 +48,11 @@ func (c *Column) AppendText(b []byte, o *ConvertOptions) error {
 
 // Convert is AppendText that also returns the text or the member that value.HasShortYear, which may alias b.
 func (c *Column) Convert(b []byte, o *ConvertOptions) (shortYear []byte, err error) {
-	if c.typ.Kind == value.String { // the most common kind needs no other check
+	switch c.typ.Kind { // the most common kinds need no other check
+	case value.String:
 		return nil, c.appendString(b, o.stringLimit())
+	case value.VarChar:
+		return nil, c.appendString(b, int(c.typ.Length))
 	}
 	if c.typ.IsNested() {
 		var data []byte

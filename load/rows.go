@@ -82,6 +82,7 @@ type Rows struct {
 	// kinds, one for each field, and floats are set by NoteKinds.
 	kinds  []value.Kind
 	floats []floatField
+	typed  typedRow
 
 	// in is the body of a format with lines, and firstLine the number of its first.
 	in        *Input
@@ -236,10 +237,7 @@ func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
 				return reason
 			}
 		case hasValue:
-			if r.kinds != nil {
-				f = value.RoundFor(f, r.kinds[t.field], c.Kind())
-			}
-			if reason := r.appendText(c, t.col, f, r.m.strict); reason != "" && !r.appendInstead(c, t.col) {
+			if reason := r.appendValue(c, t, f); reason != "" && !r.appendInstead(c, t.col) {
 				return reason
 			}
 			if t.varies {
@@ -267,6 +265,20 @@ func (r *Rows) convert(b *block.Block, fields [][]byte) (reason string) {
 		}
 	}
 	return ""
+}
+
+// appendValue is appendText for a field that is neither NULL nor missing.
+func (r *Rows) appendValue(c *block.Column, t target, f []byte) (reason string) {
+	if r.typed.isValue(t.field) {
+		if c.AppendExact(&r.typed.types[t.field], f, &r.opts) {
+			return ""
+		}
+		f = r.typed.textOf(t.field)
+	}
+	if r.kinds != nil {
+		f = value.RoundFor(f, r.kinds[t.field], c.Kind())
+	}
+	return r.appendText(c, t.col, f, r.m.strict)
 }
 
 // appendInstead appends what stands for a value that its column refuses; false if the row is to be filtered.
@@ -319,7 +331,9 @@ func (r *Rows) lineToLocate(text []byte) int64 {
 }
 
 func (r *Rows) reject(reason string, text []byte, line int64) {
-	if text == nil && r.o.Line != nil {
+	if text == nil && r.typed.types != nil {
+		text = r.typed.makeLine()
+	} else if text == nil && r.o.Line != nil {
 		text = r.o.Line()
 	}
 	r.counts.Total++

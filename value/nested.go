@@ -305,3 +305,19 @@ func (c *converter) scalar(t Type, text []byte) (err error) {
 	}
 	return err
 }
+
+// AppendArray appends the canonical text of an ARRAY of n numbers. element gives each in the form of a block, or nil for NULL.
+func AppendArray(dst []byte, of Type, n int, element func(i int) []byte) []byte {
+	dst = append(dst, '[')
+	for i := range n {
+		if i > 0 {
+			dst = append(dst, ", "...)
+		}
+		if raw := element(i); raw != nil {
+			dst = AppendText(dst, of, raw)
+		} else {
+			dst = append(dst, "null"...)
+		}
+	}
+	return append(dst, ']')
+}

@@ -46,7 +46,9 @@ func (f *textFile) FirstCut(int) (string, error) { return "", nil }
 func (f *textFile) Close() error                 { return nil }
 func (f *textFile) Kind(int) value.Kind          { return value.String }
 
-func (f *textFile) Read(columns []int) (parquet.Rows, error) { return &textRows{f, columns}, nil }
+func (f *textFile) Read(columns []int, _ []value.Type) (parquet.Rows, error) {
+	return &textRows{f, columns}, nil
+}
 
 type textRows struct {
 	f       *textFile

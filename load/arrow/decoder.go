@@ -36,9 +36,11 @@ type Decoder struct {
 
 	p       printer
 	printed int64
-	// ends says where each source field ends in the row's text.
+	// ends says where each source field ends in the printer's text.
 	ends   []int
 	fields [][]byte
+	// offered are the types of the source fields that may come as values, and types those that do in this row.
+	offered, types []value.Type
 }
 
 var _ load.Decoder = (*Decoder)(nil)
@@ -47,6 +49,7 @@ var _ load.Decoder = (*Decoder)(nil)
 func NewDecoder(in *load.Input, m *load.Mapping, o Options) *Decoder {
 	return &Decoder{
 		in: in, m: m, o: o, ends: make([]int, m.Fields()), fields: make([][]byte, m.Fields()),
+		offered: make([]value.Type, m.Fields()), types: make([]value.Type, m.Fields()),
 		p: printer{text: []byte{}, limit: in.MaxRow(), zone: cmp.Or(m.Location(), time.UTC)},
 	}
 }
@@ -71,24 +74,22 @@ func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
 			return err
 		}
 		d.row++
-		r.Append(d.fields, d.p.text)
+		r.AppendTyped(d.fields, d.types)
 		if err := r.Stopped(); err != nil {
 			return err
 		}
-		if full.Add(r, 1, len(d.p.text)) {
+		if full.Add(r, 1, len(d.p.text)+len(d.fields)) {
 			return nil
 		}
 	}
 }
 
-// print makes the fields of the next row, and its line for the error log.
+// print makes the fields of the next row.
 func (d *Decoder) print() error {
 	d.p.text = d.p.text[:0]
 	for i, at := range d.sources {
-		if i > 0 {
-			d.p.text = append(d.p.text, '\t')
-		}
-		if at >= 0 {
+		d.types[i].Kind = value.Invalid
+		if at >= 0 && !d.columns[at].isNull(d.row) {
 			d.printField(i, d.columns[at])
 		}
 		d.ends[i] = len(d.p.text)
@@ -103,15 +104,15 @@ func (d *Decoder) print() error {
 		default:
 			d.fields[i] = d.p.text[start:d.ends[i]]
 		}
-		start = d.ends[i] + 1
+		start = d.ends[i]
 	}
-	return cmp.Or(d.p.err, d.count(len(d.p.text)+1))
+	return cmp.Or(d.p.err, d.count(len(d.p.text)+len(d.fields)))
 }
 
 func (d *Decoder) printField(i int, f *field) {
 	switch {
-	case f.isNull(d.row):
-		d.p.text = append(d.p.text, `\N`...)
+	case d.offered[i].Kind != value.Invalid && d.p.value(f, d.row):
+		d.types[i] = d.offered[i]
 	case f.isFlightTime && d.takesTime(i):
 		d.p.flightTime(f, d.row)
 	case f.kind != boolean || d.takesWords(i):
@@ -242,6 +243,7 @@ func (d *Decoder) apply(r *load.Rows, message table, body []byte) error {
 		if d.sources, err = d.m.Locate(names, "the Arrow stream"); err == nil {
 			r.WarnUnread(names, d.sources, "the Arrow stream")
 			r.NoteKinds(d.sources, func(column int) value.Kind { return d.columns[column].numberKind() })
+			d.offerValues()
 		}
 	case kind == batchHeader && d.columns != nil:
 		d.row = 0

@@ -16,15 +16,15 @@ type File interface {
 	FirstCut(column int) (string, error)
 	// Kind is that of a column, or of its elements if it is a list.
 	Kind(column int) value.Kind
-	// Read starts reading columns by their index.
-	Read(columns []int) (Rows, error)
+	// Read starts reading columns by their index. Each comes as a STRING, or may come as values if wanted has a type for it.
+	Read(columns []int, wanted []value.Type) (Rows, error)
 	Close() error
 }
 
-// Rows are rows of a file as texts.
+// Rows are rows of a file.
 type Rows interface {
-	// Next returns the next rows, one STRING column for each that was asked for,
-	// and io.EOF after the last.
+	// Next returns the next rows, one column for each that was asked for,
+	// and io.EOF after the last. They are good until the next call.
 	Next() (*block.Block, error)
 	Close() error
 }
@@ -41,7 +41,8 @@ type Decoder struct {
 	at     int
 	cols   []int
 	fields [][]byte
-	line   []byte
+	// types are those of the fields that are values.
+	types []value.Type
 }
 
 // NewDecoder makes a decoder for a mapping whose source fields are found by name.
@@ -63,13 +64,13 @@ func (d *Decoder) Decode(r *load.Rows, maxBytes int) error {
 			if err != nil {
 				return err
 			}
-			d.block, d.at = b, 0
+			d.take(b)
 		}
-		d.row(r)
+		size := d.row(r)
 		if err := r.Stopped(); err != nil {
 			return err
 		}
-		if full.Add(r, 1, len(d.line)) {
+		if full.Add(r, 1, size) {
 			return nil
 		}
 	}
@@ -86,14 +87,21 @@ func (d *Decoder) start(r *load.Rows) (err error) {
 	r.WarnUnread(d.file.Columns(), d.cols, "the Parquet file")
 	r.NoteKinds(d.cols, d.file.Kind)
 	d.fields = make([][]byte, len(d.cols))
+	d.types = make([]value.Type, len(d.cols))
 	var wanted []int
+	var types []value.Type
 	for i, at := range d.cols {
 		if at < 0 {
 			continue
 		}
 		d.cols[i] = len(wanted)
 		wanted = append(wanted, at)
-		if t, _ := d.m.FieldType(i); !t.IsVar() { // only a string could keep nanoseconds
+		t, _ := d.m.FieldType(i)
+		types = append(types, value.Type{})
+		if d.m.TakesValue(i) {
+			types[d.cols[i]] = t
+		}
+		if !t.IsVar() { // only a string could keep nanoseconds
 			continue
 		}
 		if cut, err := d.file.FirstCut(at); err != nil {
@@ -102,30 +110,36 @@ func (d *Decoder) start(r *load.Rows) (err error) {
 			r.WarnOnce("Column " + d.m.FieldName(i) + ": the value '" + cut + "' is the first that was cut to microseconds. To keep all digits, write the file with a string or an integer there.")
 		}
 	}
-	d.rows, err = d.file.Read(wanted)
+	d.rows, err = d.file.Read(wanted, types)
 	return err
 }
 
-// row hands the next row on.
-func (d *Decoder) row(r *load.Rows) {
-	d.line = d.line[:0]
+// take makes a block the present one.
+func (d *Decoder) take(b *block.Block) {
+	d.block, d.at = b, 0
 	for i, at := range d.cols {
-		if i > 0 {
-			d.line = append(d.line, '\t')
+		if at >= 0 && b.Col(at).Kind() != value.String && b.Col(at).Kind() != value.JSON {
+			d.types[i] = b.Col(at).Type()
 		}
+	}
+}
+
+// row hands the next row on, and returns its size.
+func (d *Decoder) row(r *load.Rows) (size int) {
+	for i, at := range d.cols {
 		switch {
 		case at < 0:
 			d.fields[i] = load.Missing
 		case d.block.Col(at).IsNull(d.at):
 			d.fields[i] = nil
-			d.line = append(d.line, `\N`...)
 		default:
 			d.fields[i] = d.block.Col(at).Raw(d.at)
-			d.line = append(d.line, d.fields[i]...)
 		}
+		size += len(d.fields[i]) + 1
 	}
 	d.at++
-	r.Append(d.fields, d.line)
+	r.AppendTyped(d.fields, d.types)
+	return size
 }
 
 // Close gives back what reading took.

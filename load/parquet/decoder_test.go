@@ -35,7 +35,7 @@ func (f *fakeFile) Close() error {
 	return nil
 }
 
-func (f *fakeFile) Read(columns []int) (Rows, error) {
+func (f *fakeFile) Read(columns []int, _ []value.Type) (Rows, error) {
 	f.opened++
 	return &fakeRows{f: f, columns: columns}, nil
 }

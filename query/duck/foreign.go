@@ -40,6 +40,11 @@ type foreignColumn struct {
 // Parquet, or is damaged where that shows, is a DataQuality error, which calls it what.
 func (d *DB) OpenForeign(ctx context.Context, path, what string) (*ForeignFile, error) {
 	f := &ForeignFile{db: d, path: path, what: what}
+	key, whole := schemaKey(path)
+	if cols, known := recentSchemas.Get(key); known && whole {
+		f.cols = cols
+		return f, nil
+	}
 	err := f.each(ctx, "SELECT column_name, column_type FROM (DESCRIBE SELECT * FROM "+f.scan()+")", func(b *block.Block, i int) {
 		f.cols = append(f.cols, foreignColumn{name: string(b.Col(0).Raw(i)), typ: string(b.Col(1).Raw(i))})
 	})
@@ -48,6 +53,9 @@ func (d *DB) OpenForeign(ctx context.Context, path, what string) (*ForeignFile, 
 	}
 	if err != nil {
 		return nil, f.blameSchema(err)
+	}
+	if whole {
+		recentSchemas.Add(key, f.cols)
 	}
 	return f, nil
 }
@@ -85,25 +93,55 @@ func (f *ForeignFile) Read(ctx context.Context, columns []int) (*ForeignRows, er
 // ReadAs is Read, but numbers that already have the type wanted for their column come as
 // they are. Dates stay texts, since the engine allows years that Doris does not.
 func (f *ForeignFile) ReadAs(ctx context.Context, columns []int, wanted []value.Type) (*ForeignRows, error) {
+	return f.read(ctx, columns, &Query{}, func(i int, c foreignColumn) string {
+		if wanted != nil && c.typ == wanted[i].EngineName() && !slices.Contains([]value.Kind{value.Date, value.DateTime, value.Time}, wanted[i].Kind) {
+			return quoteIdent(c.name)
+		}
+		return c.text()
+	})
+}
+
+// ReadValues is Read, but a column for which a type is wanted may come as values of the nearest type to its own.
+// They are not checked against the range of that type. Only numbers, times, and lists of the wanted numbers come so.
+func (f *ForeignFile) ReadValues(ctx context.Context, columns []int, wanted []value.Type) (*ForeignRows, error) {
+	q := &Query{Types: make([]value.Type, len(columns)), unchecked: true}
+	return f.read(ctx, columns, q, func(i int, c foreignColumn) string {
+		switch t, own := wanted[i], c.nearest(); {
+		case t.Kind == value.Array && c.isListOf(t.Members()[0].Type):
+			q.Types[i] = t
+			return fmt.Sprintf("CASE WHEN len(%[1]s) > %d THEN error('a list has more than %[2]d elements') ELSE %[1]s END", quoteIdent(c.name), maxListLength)
+		case t.Kind == value.Invalid, t.IsVar(), own.IsVar():
+			return c.text()
+		case own.Kind == value.DateTime:
+			q.Types[i] = own
+			return c.timestamp()
+		}
+		return quoteIdent(c.name)
+	})
+}
+
+// maxListLength keeps the text of a list within the 2 GiB of a block's column.
+const maxListLength = 1 << 25
+
+// read completes a query by the expression of each column.
+func (f *ForeignFile) read(ctx context.Context, columns []int, q *Query, exprOf func(i int, c foreignColumn) string) (*ForeignRows, error) {
 	exprs := make([]string, len(columns))
 	for i, c := range columns {
 		if err := f.check(f.cols[c]); err != nil {
 			return nil, err
 		}
-		expr := f.cols[c].text()
-		if wanted != nil && f.cols[c].typ == wanted[i].EngineName() && !slices.Contains([]value.Kind{value.Date, value.DateTime, value.Time}, wanted[i].Kind) {
-			expr = quoteIdent(f.cols[c].name)
-		}
-		exprs[i] = expr + fmt.Sprintf(" AS c%d", i)
+		exprs[i] = exprOf(i, f.cols[c])
 	}
 	if len(columns) == 0 {
-		exprs = []string{"'' AS c0"} // the rows count
+		exprs = []string{"''"} // the rows count
 	}
 	file, err := f.readable(ctx, columns)
 	if err != nil {
 		return nil, err
 	}
-	rows, err := f.db.Query(ctx, &Query{Wide: true, SQL: "SELECT " + strings.Join(exprs, ", ") + " FROM " + file.scan()})
+	q.Wide = true
+	q.SQL = "SELECT " + strings.Join(exprs, ", ") + " FROM " + file.scan()
+	rows, err := f.db.Query(ctx, q)
 	if err != nil {
 		defer file.removeCopy()
 		return nil, file.blameValues(ctx, columns, file.wrong(err))
@@ -142,16 +180,25 @@ func (c foreignColumn) text() string {
 	case typ == "DATE":
 		return "strftime(" + name + ", '%Y-%m-%d')"
 	case strings.HasPrefix(typ, "TIMESTAMP"):
-		micros, zone := "epoch_us("+name+")", ""
-		if strings.HasSuffix(typ, "_NS") {
-			micros = "epoch_ns(" + name + ") // 1000" // the engine would round, which can change the day
-		}
+		zone := ""
 		if c.isInstant() {
 			zone = "Z" // the load's time zone decides what an instant is called
 		}
-		return "strftime(make_timestamp(" + micros + "), '%Y-%m-%d %H:%M:%S.%f" + zone + "')"
+		return "strftime(" + c.timestamp() + ", '%Y-%m-%d %H:%M:%S.%f" + zone + "')"
 	}
 	return "CAST(" + name + " AS VARCHAR)"
+}
+
+// timestamp is SQL for a column of times in microseconds, and in UTC if they are instants.
+func (c foreignColumn) timestamp() string {
+	switch name := quoteIdent(c.name); {
+	case c.typ == "TIMESTAMP":
+		return name
+	case strings.HasSuffix(c.typ, "_NS"):
+		return "make_timestamp(epoch_ns(" + name + ") // 1000)" // the engine would round, which can change the day
+	default:
+		return "make_timestamp(epoch_us(" + name + "))"
+	}
 }
 
 // ForeignRows are rows of a ForeignFile. They are owned by one goroutine.
@@ -160,11 +207,17 @@ type ForeignRows struct {
 	rows *Rows
 	// columns are those that are read.
 	columns []int
+	// last is the block that Next has returned last.
+	last *block.Block
 }
 
-// Next returns the next rows, and io.EOF after the last.
+// Next returns the next rows, and io.EOF after the last. The blocks of ReadValues are good until the next call.
 func (r *ForeignRows) Next(ctx context.Context) (*block.Block, error) {
+	if r.rows.unchecked {
+		r.rows.spent = r.last
+	}
 	b, err := r.rows.Next(ctx)
+	r.last = b
 	if errors.Is(err, io.EOF) {
 		return nil, err
 	}
@@ -206,6 +259,11 @@ var foreignKinds = map[string]value.Kind{
 
 func (c foreignColumn) isInstant() bool {
 	return c.typ == "TIMESTAMP WITH TIME ZONE" || c.typ == "TIMESTAMPTZ_NS" || c.elements[0].oldInstant()
+}
+
+// isListOf reports whether a column has lists of numbers that have the same bytes in the engine and in a block.
+func (c foreignColumn) isListOf(t value.Type) bool {
+	return t.Kind >= value.TinyInt && t.Kind <= value.Double && c.typ == t.EngineName()+"[]"
 }
 
 func (c foreignColumn) nested() bool {

@@ -83,7 +83,8 @@ func footerOf(file *os.File) *compactReader {
 		_, err = io.ReadFull(file, tail[:])
 	}
 	size := int64(binary.LittleEndian.Uint32(tail[:]))
-	return &compactReader{r: bufio.NewReader(io.NewSectionReader(file, end-size, size)), failed: err != nil || size > end || string(tail[4:]) != "PAR1"}
+	footer := io.NewSectionReader(file, end-size, size)
+	return &compactReader{r: bufio.NewReader(footer), footer: footer, failed: err != nil || size > end || string(tail[4:]) != "PAR1"}
 }
 
 // refusedColumn is the first column with a value whose converted type the engine refuses.
@@ -130,7 +131,9 @@ func (r *compactReader) eachLeaf(visit func(column string, numbers [7]int64)) {
 
 // compactReader reads Thrift's compact protocol. Once it has failed it gives zeros.
 type compactReader struct {
-	r      *bufio.Reader
+	r *bufio.Reader
+	// footer is what r reads. Only raw needs it.
+	footer *io.SectionReader
 	failed bool
 }
 
@@ -244,6 +247,20 @@ func (r *compactReader) skip(kind byte, depth int) {
 	default:
 		r.failed = true
 	}
+}
+
+// raw is skip, but returns the bytes of the field, and fails if they are too many.
+func (r *compactReader) raw(kind byte, most int64) []byte {
+	offset := func() int64 {
+		read, _ := r.footer.Seek(0, io.SeekCurrent) // which cannot fail
+		return read - int64(r.r.Buffered())
+	}
+	start := offset()
+	r.skip(kind, 0)
+	field := make([]byte, min(offset()-start, most))
+	_, err := r.footer.ReadAt(field, start)
+	r.failed = r.failed || err != nil || offset()-start > most
+	return field
 }
 
 func (r *compactReader) discard(n uint64) {

@@ -1,13 +1,18 @@
 package duck
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
+
+	lru "github.com/hashicorp/golang-lru/v2"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -15,6 +20,36 @@ import (
 
 // The engine's type for a column is not always what the file means, so the file's own schema is
 // held against it.
+
+// recentSchemas spares a sender's next file the two queries for its columns, which take longer than a thousand rows.
+var recentSchemas, _ = lru.New[[sha256.Size]byte, []foreignColumn](64) // the size is positive
+
+// maxRecentSchema bounds an entry of recentSchemas, by its bytes in the footer.
+const maxRecentSchema = 64 << 10
+
+// schemaKey is a hash of what decides the columns of a file: its schema, its writer and GeoParquet's entry. It is not
+// whole if the footer is damaged, or one of these too long.
+func schemaKey(path string) (key [sha256.Size]byte, whole bool) {
+	file, err := os.Open(path)
+	if err != nil {
+		return key, false
+	}
+	defer file.Close()
+	const schema, entries, writer = 2, 5, 6
+	hash := sha256.New()
+	r := footerOf(file)
+	for id, kind := r.field(0); kind != compactStop; id, kind = r.field(id) {
+		if id != schema && id != entries && id != writer {
+			r.skip(kind, 0)
+			continue
+		}
+		// Other entries may differ from file to file, as those of pandas do.
+		if field := r.raw(kind, maxRecentSchema); id != entries || bytes.Contains(field, []byte("\x03geo")) {
+			hash.Write(field)
+		}
+	}
+	return [sha256.Size]byte(hash.Sum(nil)), !r.failed
+}
 
 // element is a node of a Parquet schema.
 type element struct {

@@ -27,6 +27,9 @@ type Query struct {
 	// Unjoined says that SQL is one SELECT from one relation, without a window, which the engine may turn
 	// into a join. It is always safe to leave it false.
 	Unjoined bool
+
+	// unchecked lets times and decimals be out of range, and lets lists of numbers become the ARRAYs that Types name.
+	unchecked bool
 }
 
 // Query starts q. The whole query, fetching included, is interrupted when ctx
@@ -78,7 +81,7 @@ func (d *DB) start(ctx context.Context, q *Query) (*Rows, error) {
 		return nil, err
 	}
 	c.startMeter(ctx)
-	r := &Rows{db: d, conn: c, leave: leave, cancel: cancel, ctx: ctx}
+	r := &Rows{db: d, conn: c, leave: leave, cancel: cancel, ctx: ctx, unchecked: q.unchecked}
 	if err := r.start(q); err != nil {
 		d.inspect(c.in, err)
 		err = c.blame(ctx, err)

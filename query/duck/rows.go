@@ -30,6 +30,10 @@ type Rows struct {
 	ctx    context.Context
 	closed bool
 	done   bool
+	// unchecked is that of the Query.
+	unchecked bool
+	// spent is a block that the caller has given back.
+	spent *block.Block
 	// chunk is read from row at on.
 	chunk mapping.DataChunk
 	at    int
@@ -65,7 +69,7 @@ func (r *Rows) Next(ctx context.Context) (*block.Block, error) {
 			r.chunk, r.at = chunk, 0
 		}
 		b := r.piece()
-		if overflows(b) {
+		if !r.unchecked && overflows(b) {
 			return nil, doriserr.New(doriserr.Analysis, decimalOverflow)
 		}
 		if b.Rows() > 0 {
@@ -77,10 +81,13 @@ func (r *Rows) Next(ctx context.Context) (*block.Block, error) {
 
 // piece reads the next rows of the chunk, and destroys it after the last.
 func (r *Rows) piece() *block.Block {
-	var texts []vector
+	var texts, lists []vector
 	for i, id := range r.raw {
-		if id == mapping.TypeVarchar {
+		switch id {
+		case mapping.TypeVarchar:
 			texts = append(texts, vectorOf(r.chunk, i))
+		case mapping.TypeList:
+			lists = append(lists, vectorOf(r.chunk, i))
 		}
 	}
 	from, size := r.at, int(mapping.DataChunkGetSize(r.chunk))
@@ -88,6 +95,11 @@ func (r *Rows) piece() *block.Block {
 		for _, v := range texts {
 			if !v.null(from + i) {
 				n += len(bytesAt(v.data, from+i))
+			}
+		}
+		for _, v := range lists {
+			if !v.null(from + i) {
+				n += int(at[listEntry](v.data, from+i).length) * numberBytes
 			}
 		}
 		return n
@@ -176,7 +188,9 @@ func (r *Rows) describe(hints []value.Type) error {
 		t, err := resultType(lt)
 		id := mapping.GetTypeId(lt)
 		mapping.DestroyLogicalType(&lt)
-		if err != nil {
+		if id == mapping.TypeList && r.unchecked {
+			t = hints[i]
+		} else if err != nil {
 			return err
 		}
 		if i < len(hints) {
@@ -202,6 +216,15 @@ func (r *Rows) read(chunk mapping.DataChunk, from, to int) *block.Block {
 	b := r.roomFor(chunk, from, to)
 	for n, t := range r.types {
 		c, v, read := b.Col(n), vectorOf(chunk, n), reader(t, r.raw[n])
+		switch {
+		case !r.unchecked:
+		case t.Kind == value.Date:
+			read = integer[int32]
+		case t.Kind == value.DateTime:
+			read = integer[int64]
+		case t.Kind == value.Array:
+			read = listReader(t.Members()[0].Type, mapping.DataChunkGetVector(chunk, mapping.IdxT(n)))
+		}
 		for i := from; i < to; i++ {
 			if v.null(i) {
 				c.AppendNull()
@@ -217,6 +240,11 @@ func (r *Rows) read(chunk mapping.DataChunk, from, to int) *block.Block {
 // roomFor returns an empty block that has the memory for rows [from, to) of a chunk. Vectors that
 // grow value by value take longer than the engine's scan.
 func (r *Rows) roomFor(chunk mapping.DataChunk, from, to int) *block.Block {
+	if b := r.spent; b != nil {
+		r.spent = nil
+		b.Reset()
+		return b
+	}
 	b := block.New(r.types)
 	for n, id := range r.raw {
 		size := 0
@@ -296,6 +324,26 @@ func reader(t value.Type, id mapping.Type) func(c *block.Column, data unsafe.Poi
 		return hugeint
 	default:
 		return str
+	}
+}
+
+// numberBytes is about what a number takes in the text of an ARRAY.
+const numberBytes = 16
+
+// listReader appends a list of numbers as an ARRAY.
+func listReader(of value.Type, lists mapping.Vector) func(c *block.Column, data unsafe.Pointer, i int) {
+	child, width := mapping.ListVectorGetChild(lists), of.Width()
+	numbers := vector{mapping.VectorGetData(child), mapping.VectorGetValidity(child)}
+	var text []byte
+	return func(c *block.Column, data unsafe.Pointer, i int) {
+		list := at[listEntry](data, i)
+		text = value.AppendArray(text[:0], of, int(list.length), func(n int) []byte {
+			if n += int(list.offset); !numbers.null(n) {
+				return unsafe.Slice(at[byte](numbers.data, n*width), width)
+			}
+			return nil
+		})
+		c.AppendBytes(text)
 	}
 }
 

@@ -53,8 +53,8 @@ func (p *parquetFile) FirstCut(column int) (string, error) {
 
 func (p *parquetFile) Kind(column int) value.Kind { return p.f.ScalarKind(column) }
 
-func (p *parquetFile) Read(columns []int) (parquet.Rows, error) {
-	rows, err := p.f.Read(p.ctx, columns)
+func (p *parquetFile) Read(columns []int, wanted []value.Type) (parquet.Rows, error) {
+	rows, err := p.f.ReadValues(p.ctx, columns, wanted)
 	if err != nil {
 		return nil, advised(err)
 	}
