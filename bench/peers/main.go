@@ -53,14 +53,14 @@ func run(ctx context.Context) error {
 	searched := slices.DeleteFunc(slices.Clone(logSources), func(s *logSource) bool { return !wanted.MatchString(s.String()) })
 	graphed := slices.DeleteFunc(slices.Clone(metricSources), func(s *metricSource) bool { return !wanted.MatchString(s.String()) })
 	aged := slices.DeleteFunc(slices.Clone(metricSources), func(s *metricSource) bool { return !wanted.MatchString(s.historyName()) })
-	totalled := slices.DeleteFunc(slices.Clone(totalsSources), func(s *totalsSource) bool { return !wanted.MatchString(s.String()) })
+	inSuites := slices.DeleteFunc(slices.Clone(suiteSources), func(s *suiteSource) bool { return !wanted.MatchString(s.String()) })
 	compareQueries := func() error {
 		return errors.Join(compareDashboards(ctx, viewed, os.Stdout, os.Stderr), compareLogs(ctx, searched, os.Stdout, os.Stderr),
 			compareMetrics(ctx, graphed, os.Stdout, os.Stderr), compareHistories(ctx, aged, os.Stdout, os.Stderr),
-			compareTotals(ctx, totalled, os.Stdout, os.Stderr))
+			compareSuites(ctx, inSuites, os.Stdout, os.Stderr))
 	}
 	switch {
-	case len(todo)+len(viewed)+len(searched)+len(graphed)+len(aged)+len(totalled) == 0:
+	case len(todo)+len(viewed)+len(searched)+len(graphed)+len(aged)+len(inSuites) == 0:
 		return fmt.Errorf("-only %s matches nothing: -list prints the names", *only)
 	case *duration <= 0:
 		return errors.New("-duration must be positive")
@@ -82,7 +82,7 @@ func run(ctx context.Context) error {
 		for _, s := range aged {
 			fmt.Println(s.historyName())
 		}
-		for _, s := range totalled {
+		for _, s := range inSuites {
 			fmt.Println(s)
 		}
 		return nil
