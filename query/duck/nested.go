@@ -65,11 +65,13 @@ func dorisgo_nested_tokens(info, input, output unsafe.Pointer) {
 	})
 }
 
-// nestedListFunction is nested_list(value, part), the list of the tokens.
-func nestedListFunction(call unsafe.Pointer) function {
-	text := mapping.CreateLogicalType(mapping.TypeVarchar)
+// listFunction is one of a nested value and a part of it, which gives a list.
+func listFunction(name string, of mapping.Type, call unsafe.Pointer) function {
+	member := mapping.CreateLogicalType(of)
+	defer mapping.DestroyLogicalType(&member)
 	return function{
-		name: "nested_list", call: call, args: []mapping.LogicalType{text, mapping.CreateLogicalType(mapping.TypeVarchar)}, result: mapping.CreateListType(text),
+		name: name, call: call, result: mapping.CreateListType(member),
+		args:    []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeVarchar), mapping.CreateLogicalType(mapping.TypeVarchar)},
 		options: []func(mapping.ScalarFunction){mapping.ScalarFunctionSetSpecialHandling},
 	}
 }
@@ -77,8 +79,32 @@ func nestedListFunction(call unsafe.Pointer) function {
 // listEntry is where a list lies among the members of its vector.
 type listEntry struct{ offset, length uint64 }
 
+// nested_list(value, part) is the list of the tokens.
+//
 //export dorisgo_nested_list
 func dorisgo_nested_list(info, input, output unsafe.Pointer) {
+	eachList(info, input, output, func(members *textBatch, i int, token []byte) bool {
+		members.add(i, token)
+		return true
+	})
+}
+
+// nested_integers(value, part) is the list of the tokens that are BIGINTs, and so leaves out NULLs.
+//
+//export dorisgo_nested_integers
+func dorisgo_nested_integers(info, input, output unsafe.Pointer) {
+	eachList(info, input, output, func(members *textBatch, i int, token []byte) bool {
+		if string(token) == "null" { // an error would take long
+			return false
+		}
+		n, err := value.ParseInteger(token, value.BigInt)
+		*at[int64](members.data, i) = n
+		return err == nil
+	})
+}
+
+// eachList makes a list of each row's tokens. put writes a member of the vector, and reports whether it has.
+func eachList(info, input, output unsafe.Pointer, put func(members *textBatch, i int, token []byte) bool) {
 	lists := mapping.Vector{Ptr: output}
 	entries := mapping.VectorGetData(lists)
 	members := newTextBatch(mapping.ListVectorGetChild(lists))
@@ -88,8 +114,7 @@ func dorisgo_nested_list(info, input, output unsafe.Pointer) {
 			room = max(2*room, vectorSize)
 			members.resize(lists, room)
 		}
-		if !members.failed {
-			members.add(size, token)
+		if !members.failed && put(members, size, token) {
 			size++
 		}
 		return !members.failed
@@ -108,8 +133,14 @@ func dorisgo_nested_list(info, input, output unsafe.Pointer) {
 //
 //export dorisgo_nested_at
 func dorisgo_nested_at(info, input, output unsafe.Pointer) {
+	var digits []byte // mostly the same in all rows
+	var position int64
 	eachBytes(info, input, output, func(a [][]byte) (found []byte, ok bool) {
-		n, _ := value.ParseInteger(a[1], value.BigInt) // 0, which is no position, if it is none
+		if !bytes.Equal(digits, a[1]) {
+			digits = a[1]
+			position = integerOf(digits)
+		}
+		n := position
 		if n < 0 {
 			n++
 			eachToken(a[0], nil, func([]byte) bool {
@@ -124,6 +155,21 @@ func dorisgo_nested_at(info, input, output unsafe.Pointer) {
 			return n > 0
 		})
 		return found, ok
+	})
+}
+
+// nested_get(map, key) is the token of the value whose key is a token.
+//
+//export dorisgo_nested_get
+func dorisgo_nested_get(info, input, output unsafe.Pointer) {
+	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
+		e := value.NewEntries(value.Map, a[0])
+		for e.Next() {
+			if bytes.Equal(e.Key, a[1]) {
+				return e.Value, true
+			}
+		}
+		return nil, false
 	})
 }
 

@@ -52,8 +52,10 @@ func appendNumberKey(dst, text []byte) (_ []byte, ok bool) {
 		}
 		return append(dst, keyInfinity), true
 	}
-	var room [32]byte
-	digits := append(append(room[:0], n.Whole...), n.Fraction...)
+	digits := n.Whole
+	if len(n.Fraction) > 0 {
+		digits = append(append(make([]byte, 0, 32), n.Whole...), n.Fraction...)
+	}
 	if digits = bytes.TrimLeft(digits, "0"); len(digits) == 0 {
 		return append(dst, keyZero), true
 	}

@@ -24,6 +24,8 @@ void dorisgo_json_edit(void *, void *, void *);
 void dorisgo_nested_tokens(void *, void *, void *);
 void dorisgo_nested_at(void *, void *, void *);
 void dorisgo_nested_find(void *, void *, void *);
+void dorisgo_nested_get(void *, void *, void *);
+void dorisgo_nested_integers(void *, void *, void *);
 void dorisgo_nested_list(void *, void *, void *);
 void dorisgo_url_part(void *, void *, void *);
 void dorisgo_nested_by_name(void *, void *, void *);
@@ -74,7 +76,7 @@ func textFunctions() []function {
 		{"digest", 3, C.dorisgo_digest}, {"compress_hex", 1, C.dorisgo_compress}, {"uncompress_hex", 1, C.dorisgo_uncompress},
 		{"form_decode", 1, C.dorisgo_form_decode}, {"initcap", 1, C.dorisgo_initcap}, {"json_includes", 2, C.dorisgo_json_includes},
 		{"nested_tokens", 2, C.dorisgo_nested_tokens}, {"nested_plain", 1, C.dorisgo_nested_plain}, {"nested_token", 3, C.dorisgo_nested_token},
-		{"nested_at", 2, C.dorisgo_nested_at}, {"nested_find", 3, C.dorisgo_nested_find}, {"url_part", 2, C.dorisgo_url_part},
+		{"nested_at", 2, C.dorisgo_nested_at}, {"nested_get", 2, C.dorisgo_nested_get}, {"nested_find", 3, C.dorisgo_nested_find}, {"url_part", 2, C.dorisgo_url_part},
 		{"time_micros", 2, C.dorisgo_time_micros}, {"json_compact", 1, C.dorisgo_json_compact}, {"json_edit", 4, C.dorisgo_json_edit},
 		{"array_cum_sum", 2, C.dorisgo_array_cum_sum}, {"histogram_buckets", 2, C.dorisgo_histogram_buckets}, {"window_funnel", 3, C.dorisgo_window_funnel},
 		{"number_key", 1, C.dorisgo_number_key}, {"nested_json", 2, C.dorisgo_nested_json}, {"nested_by_name", 3, C.dorisgo_nested_by_name},
@@ -91,7 +93,7 @@ func textFunctions() []function {
 		}
 		out = append(out, fn)
 	}
-	return append(out, nestedListFunction(C.dorisgo_nested_list))
+	return append(out, listFunction("nested_list", mapping.TypeVarchar, C.dorisgo_nested_list), listFunction("nested_integers", mapping.TypeBigInt, C.dorisgo_nested_integers))
 }
 
 //export dorisgo_ip_hex

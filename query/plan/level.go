@@ -18,7 +18,7 @@ type Additions map[string]uint32
 // must still be while the level is lower: see translate.Env.FeatureLevel.
 var Added = Additions{
 	"sequence_count": 8, "digest_state": 8, "digest_union": 8, "digest_merge": 8,
-	"nested_list": 8, "nested_at": 8, "nested_find": 8, "url_part": 8,
+	"nested_list": 8, "nested_integers": 8, "nested_at": 8, "nested_get": 8, "nested_find": 8, "url_part": 8,
 }
 
 // unsortedPicksLevel is the feature level from which backends take SortedPicks without a key.

@@ -36,11 +36,11 @@ var nestedFuncs = map[string]entry{
 	"map_values": over(mapValues, 1, 1, asArray),
 
 	"array_join":      over(elements, 2, 3, arrayJoin),
-	"array_min":       over(elements, 1, 1, arrayExtreme("list_min")),
-	"array_max":       over(elements, 1, 1, arrayExtreme("list_max")),
-	"array_sum":       over(elements, 1, 1, arraySum),
+	"array_min":       overValues(arrayExtreme("list_min")),
+	"array_max":       overValues(arrayExtreme("list_max")),
+	"array_sum":       overValues(arraySum),
 	"array_cum_sum":   over(elements, 1, 1, arrayCumSum),
-	"array_avg":       over(elements, 1, 1, arrayAvg),
+	"array_avg":       overValues(arrayAvg),
 	"array_enumerate": over(elements, 1, 1, arrayEnumerate),
 	"array_range":     takes(1, 3, arrayRange),
 	"sequence":        takes(1, 3, arrayRange),
@@ -72,6 +72,19 @@ func over(p part, least, most int, build func(*Translator, column, []Value) (Val
 		}
 		c.tokens = derivedList(c.tokens, a[0].Node)
 		return build(t, c, a[1:])
+	})
+}
+
+// overValues is over for an aggregate of an ARRAY's elements, which skips NULLs. Integers can then stand for their own tokens.
+func overValues(build func(*Translator, column, []Value) (Value, error)) entry {
+	general := over(elements, 1, 1, build)
+	return takes(1, 1, func(t *Translator, a []Value) (Value, error) {
+		c, err := elements.of(t, a[0])
+		if err != nil || ClassOf(c.typ) != IntegerClass || c.typ == largeType || !t.HasLevel(inPlaceLevel) {
+			return general.build(t, a)
+		}
+		c.tokens = derivedList(expr.SQL("nested_integers($1, '$2')", a[0].Node, elements.name), a[0].Node)
+		return build(t, c, nil)
 	})
 }
 
@@ -170,8 +183,8 @@ func elementAt(t *Translator, a []Value) (Value, error) {
 	case x.Type.Kind == value.Map:
 		keys, _ := mapKeys.of(t, x)
 		vals, _ := mapValues.of(t, x)
-		if at := t.find(x, mapKeys, keys, a[1]); at != nil {
-			return fromToken(expr.SQL("nested_at($1, $2)", x.Node, at), vals.typ), nil
+		if key := t.soughtToken(keys, a[1]); key != nil {
+			return fromToken(expr.SQL("nested_get($1, $2)", x.Node, key), vals.typ), nil
 		}
 		keys.tokens, vals.tokens = derivedList(keys.tokens, x.Node), derivedList(vals.tokens, x.Node)
 		at, err := t.position(keys, a[1])
@@ -226,8 +239,10 @@ func search(p part, typ value.Type, sql expr.Template) entry {
 			return Value{}, err
 		}
 		c.tokens = derivedList(c.tokens, a[0].Node)
-		at := t.find(a[0], p, c, a[1])
-		if at == nil {
+		var at *expr.Node
+		if token := t.soughtToken(c, a[1]); token != nil {
+			at = expr.SQL("nested_find($1, '$2', $3)", a[0].Node, p.name, token)
+		} else {
 			at, err = t.position(c, a[1])
 		}
 		return Typed(typ, "CAST(CASE WHEN $1 IS NOT NULL THEN $2 END AS $3)", a[0].Node, expr.SQL(sql, at), typ), err

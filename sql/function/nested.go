@@ -180,8 +180,8 @@ func (t *Translator) tokenAt(x Value, position *expr.Node) *expr.Node {
 	return expr.SQL("list_extract($1, $2)", derivedList(t.tokensOf(x, elements.name), x.Node), position)
 }
 
-// find is position for a constant that equals a member only if their tokens are equal, and otherwise nil. It gives digits.
-func (t *Translator) find(x Value, p part, c column, wanted Value) *expr.Node {
+// soughtToken is the token of a constant that equals a member only if their tokens are equal, and otherwise nil.
+func (t *Translator) soughtToken(c column, wanted Value) *expr.Node {
 	typ := StringType
 	if wanted.Class() == IntegerClass {
 		typ = largeType
@@ -190,7 +190,7 @@ func (t *Translator) find(x Value, p part, c column, wanted Value) *expr.Node {
 		!wanted.Node.IsConstant() || !t.HasLevel(inPlaceLevel) {
 		return nil
 	}
-	return expr.SQL("nested_find($1, '$2', $3)", x.Node, p.name, MemberOf(wanted, typ))
+	return MemberOf(wanted, typ)
 }
 
 // part selects a column of a function's argument.

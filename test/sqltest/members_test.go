@@ -39,7 +39,10 @@ func TestOnePassEqualsLists(t *testing.T) {
 				i, some(",", 4, text), some(",", 4, integer), some(",", 3, func() string { return text() + "," + integer() }), text(), integer(),
 				one([]string{"", "a://", " a://"})+some("", 8, func() string { return one(pieces) }))
 		}
-		items := []string{"o.s", "o.n", "size(a)", "array_distinct(a)", "map_keys(m)", "array_sum(n)", "array_sort(a)", "size(array_concat(a, CAST(array_range(3000) AS ARRAY<STRING>)))"}
+		items := []string{
+			"o.s", "o.n", "size(a)", "array_distinct(a)", "map_keys(m)", "array_sum(n)", "array_avg(n)", "array_min(n)", "array_max(n)", "array_sum(array_range(i * 500))",
+			"array_sort(a)", "size(array_concat(a, CAST(array_range(3000) AS ARRAY<STRING>)))",
+		}
 		for range 3 {
 			items = append(items, "a["+one(numbers)+"]", "n["+one(numbers)+"]", "m["+text()+"]", "array_contains(a, "+text()+")", "array_position(a, "+text()+")",
 				"array_position(n, "+one(numbers)+")", "map_contains_key(m, "+text()+")", "map_contains_value(m, "+one(numbers)+")")
