@@ -34,7 +34,7 @@ func TestStatementsOfOtherSuites(t *testing.T) {
 		}
 	}
 	for _, stmt := range []string{
-		"DELETE FROM d WHERE k = @v OR 1", "DELETE FROM d WHERE k < rand() * 9", "DELETE FROM d WHERE k = k + 0", "DROP TABLE u, missing",
+		"DELETE FROM d WHERE k < rand() * 9", "DROP TABLE u, missing",
 		"CREATE TABLE p (k INT NOT NULL) PARTITION BY LIST(k) (PARTITION a VALUES IN ('1', '7.9'))" + buckets,
 		"CREATE TABLE p (k DATE) PARTITION BY RANGE(k) (PARTITION a VALUES LESS THAN ('2024-01-01 12:00:00'))" + buckets,
 	} {

@@ -73,7 +73,7 @@ func TestWrongStatements(t *testing.T) {
 		{"SELECT nofunc(id) FROM t", 0, []string{"nofunc"}},
 		{"SELECT FROM", 0, []string{"expecting expression"}},
 		{"UPDATE t SET n = 1", 0, []string{"UPDATE"}},
-		{"DELETE FROM t WHERE id = 1 OR id = 2", 0, []string{"DELETE"}},
+		{"DELETE FROM t WHERE id = 1 OR rand() < 0.5", 0, []string{"DELETE"}},
 		{"DROP TABLE nosuch", 1051, []string{"nosuch"}},
 		{"DROP DATABASE nosuch", 1008, []string{"nosuch"}},
 		{"CREATE DATABASE db", 1007, []string{"db"}},
