@@ -81,8 +81,8 @@ func (up *updater) replaceCovered(ctx context.Context, u *boundUpdate, lease *di
 		return err
 	}
 	if int64(b.result.Loaded) != others {
-		return doriserr.New(doriserr.Deadlock, "nothing was deleted: the condition has matched other rows the second time. "+
-			"Try again, and if its subquery keeps changing, copy the result into a table first")
+		return doriserr.New(doriserr.Deadlock, "nothing was deleted: a partition of the table or the result of a subquery has changed meanwhile. "+
+			"Try again, and if the subquery keeps changing, copy its result into a table first")
 	}
 	return lease.Wrote(b.outcome, 0)
 }

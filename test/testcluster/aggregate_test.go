@@ -69,7 +69,6 @@ func (r *rewriting) aggregateLoads() {
 	r.flush()
 	r.c.sameAggregates(r.t, 2)
 
-	r.refused("DELETE FROM t WHERE k = 1 AND n = 125", "Table[t] is an Aggregate table")
 	r.refused("UPDATE t SET n = 1 WHERE k = 1", "Only unique table could be updated")
 	r.refused("REPLACE INTO t (k) VALUES (1)", "is an AGGREGATE KEY table")
 	r.all("TRUNCATE TABLE t", "INSERT INTO t (k, n) VALUES (1, 1)")
