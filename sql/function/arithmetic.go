@@ -277,9 +277,9 @@ func exactCall(name string, l, r Value, typ value.Type) Value {
 	return e
 }
 
-// isWide reports whether x is a DECIMAL of 128 bits. The engine divides those bit by bit, which takes ten times as long as
+// isWide reports whether e is a DECIMAL of 128 bits. The engine divides those bit by bit, which takes ten times as long as
 // our own functions do. So roundedTo and cutTo drop their digits.
-func (x Value) isWide() bool { return x.Class() == DecimalClass && x.Type.Precision > NarrowDigits }
+func (e Value) isWide() bool { return e.Class() == DecimalClass && e.Type.Precision > NarrowDigits }
 
 // roundedTo is a DECIMAL with fewer fraction digits, rounded half away from zero.
 func roundedTo(x Value, scale int) Value {
