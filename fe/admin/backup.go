@@ -78,7 +78,11 @@ func (s *request) globalBackup(ctx context.Context, st *ddl.GlobalBackup) error 
 		if s.mayActFor(priv.Root) != nil {
 			return doriserr.New(doriserr.NoPrivilege, "Access denied; %s, or back up as root", open)
 		}
-		s.user.Warn(open)
+		var repo *meta.Repository // SaveGlobal reports an unknown one
+		s.Catalog.View(func(state *meta.State) { repo, _ = state.Repository(st.Repository) })
+		if repo != nil && !strings.HasPrefix(repo.Location, "file://") { // a directory is as closed as the metadata
+			return doriserr.New(doriserr.NoPrivilege, "%s", open)
+		}
 	}
 	return s.Backups.SaveGlobal(ctx, st.Repository, st.Snapshot, root)
 }

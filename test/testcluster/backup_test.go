@@ -288,6 +288,7 @@ func TestBackupJobsStartOver(t *testing.T) {
 	if text, _ := s.column("SHOW CREATE REPOSITORY FOR r", "CreateStmt"); strings.Count(text, `"***"`) != 3 || strings.Contains(text, "hush") {
 		t.Errorf("the keys are not masked: %s", text)
 	}
+	s.refused("BACKUP GLOBAL SNAPSHOT g TO r", "give root a password")
 	interrupt := func(statement, request string, meanwhile func()) {
 		p := &trap{regexp.MustCompile(request), make(chan struct{}), make(chan struct{})}
 		defer close(p.released)
