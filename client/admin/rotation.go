@@ -165,7 +165,8 @@ func (r *Rotation) surplus(all []Snapshot, made Rotated) (names []string) {
 // smallestFirst orders the databases so that one that outlasts the caller's deadline holds up no smaller one.
 // Named databases without tables come last: a later success would end the alert about a misspelled name.
 func (r *Rotation) smallestFirst(ctx context.Context, c *client.Conn) (names []string, err error) {
-	const query = "SELECT table_schema AS db FROM information_schema.tables WHERE table_schema NOT IN ('information_schema', 'mysql') GROUP BY table_schema"
+	const query = "SELECT /*+ SET_VAR(sql_select_limit = 9223372036854775807) */ table_schema AS db " + // a global limit would hide databases
+		"FROM information_schema.tables WHERE table_schema NOT IN ('information_schema', 'mysql') GROUP BY table_schema"
 	rows, err := ask(ctx, c, query+" ORDER BY sum(data_length), table_schema")
 	if err != nil { // sizes come from the leader, and are not worth a missed backup
 		rows, err = ask(ctx, c, query)

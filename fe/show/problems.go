@@ -48,13 +48,14 @@ const (
 	problemLink           = "link"
 	problemDisk           = "disk"
 	problemRefusedWrites  = "refused_writes"
+	problemRebuild        = "rebuild"
 )
 
 // ProblemKinds are all values of Problem.Kind.
 var ProblemKinds = []string{
 	problemUpgrade, problemInvisible, problemLag, problemPublish, problemFlush, problemCompaction, problemReplay, problemWALQuarantined, problemDamaged, problemUnreconciled, problemErased, problemOrphans, problemHistory,
 	problemDiskFull, problemOpenFiles, problemRoutineLoad, problemRetention, problemExpiredEarly, problemPartitionLimit, problemMetadataLimit, problemQuota,
-	problemCooling, problemObjectLost, problemFolderOwner, problemLink, problemDisk, problemRefusedWrites,
+	problemCooling, problemObjectLost, problemFolderOwner, problemLink, problemDisk, problemRefusedWrites, problemRebuild,
 }
 
 // Problem is something that needs an operator, and that no client may hear of.
@@ -87,6 +88,9 @@ func (s *Server) problems(user *access.User) (list []Problem) {
 	s.Catalog.View(func(st *meta.State) {
 		for _, b := range st.Backends() {
 			list = append(list, backendFailures(st, b, beats[b.ID].Findings.GetFailures())...)
+		}
+		if st.Rebuilding() {
+			list = append(list, Problem{Kind: problemRebuild, What: "the rebuild of this cluster has not ended, so only root can log in", Cure: "unless `dorisgo backup rebuild` is still running, run it again"})
 		}
 	})
 	retention, _ := s.reportRetention(time.Now())

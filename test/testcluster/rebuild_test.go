@@ -88,6 +88,8 @@ SET GLOBAL read_own_writes = 'all'`) {
 	old.exec("SET PASSWORD = PASSWORD('first')")
 	root, err := logIn(t, lost, "root", "first")
 	must(t, err)
+	_, err = root.Run(t.Context(), "SET sql_select_limit = 1")
+	must(t, err)
 	_, err = (&admin.Rotation{Repository: "r", Prefix: "p", Keep: 1, Timeout: time.Hour}).Run(t.Context(), root, io.Discard)
 	must(t, err)
 
@@ -122,6 +124,9 @@ SET GLOBAL read_own_writes = 'all'`) {
 	rebuild(2, "needs 2 backends")
 	if _, err := logIn(t, c, "ann", "hush"); !strings.Contains(fmt.Sprint(err), "until the cluster has been rebuilt") {
 		t.Errorf("a login during the rebuild gives %v", err)
+	}
+	if kinds, _ := s.column("SHOW PROC '/cluster_health/problems' WHERE Kind = 'rebuild'", "Kind"); kinds != "rebuild" {
+		t.Error("the status does not know of the unfinished rebuild")
 	}
 	s.refused("BACKUP GLOBAL SNAPSHOT half TO r", "has not ended")
 	created(s, "other", "k INT", "")
