@@ -3,6 +3,7 @@ package change
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"dorisgo/block"
 	"dorisgo/meta"
@@ -41,7 +42,7 @@ func NewCover(t *meta.Table, where syntax.Expr) *Cover {
 	for i, c := range t.Visible() {
 		typ, stored := c.Type, c.Stored()
 		// A predicate meets the rows of an AGGREGATE KEY table before they are aggregated.
-		if typ.Kind == value.Float || typ.Kind == value.Double || typ.IsJSON() || typ.IsNested() || t.Keys == meta.AggregateKeys && !c.Key {
+		if typ.Kind == value.Float || typ.Kind == value.Double || typ.IsJSON() || typ.IsNested() || typ.IsSet() || t.Keys == meta.AggregateKeys && !c.Key {
 			continue
 		}
 		if slices.Contains(t.Partitioning.Columns, i) || syntax.Contains(where, func(e *syntax.Column) bool { return strings.EqualFold(e.Name, c.Name) }) {
@@ -103,6 +104,12 @@ func (c *coveredColumn) add(from *block.Column, row int) {
 	}
 }
 
+// mayLackLocalTime reports whether the column has an instant that some zones put outside the calendar, so that no literal could name it.
+func (c *coveredColumn) mayLackLocalTime() bool {
+	day := (24 * time.Hour).Microseconds()
+	return c.column.Type.IsInstant() && (c.least.Col(0).Int64(0) < value.MinDateTime+day || c.greatest.Col(0).Int64(0) > value.MaxDateTime-day)
+}
+
 func (c *coveredColumn) empty() *block.Block { return block.New([]value.Type{c.column.Type}) }
 
 // Predicate has about maxBytes at most, and is nil if it would match all rows. Its lists are not sorted.
@@ -115,7 +122,7 @@ func (c *Cover) Predicate(maxBytes int) (p block.Predicate) {
 		switch {
 		case col.nulls == c.Rows:
 			term(block.IsNull, col.empty())
-		case col.nulls > 0:
+		case col.nulls > 0, col.mayLackLocalTime():
 		case col.listed != nil && col.listed.Bytes() <= maxBytes:
 			maxBytes -= col.listed.Bytes()
 			term(block.In, col.listed)
