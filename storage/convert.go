@@ -32,7 +32,9 @@ func (e *Engine) ConvertFiles(ctx context.Context) error {
 				return t.Root.WriteSync(func(b *record.Batch) {
 					put(b, rec, sums)
 					b.Then(func() {
-						stored.FileBytes, stored.FileChecksum, stored.Grown = rec.FileBytes, rec.FileChecksum, rec.Grown
+						stored.FileBytes = rec.FileBytes
+						stored.FileChecksum = rec.FileChecksum
+						stored.Grown = rec.Grown
 					})
 				})
 			})

@@ -19,7 +19,7 @@ import (
 // maxRewrittenRows bounds the rows that a DELETE stores again, since the table's writers wait meanwhile.
 const maxRewrittenRows = 20_000_000
 
-// deleteFound runs a DELETE whose condition is no predicate, and returns the number of deleted rows. It stores a predicate
+// deleteFound runs a DELETE whose condition is not a predicate, and returns the number of deleted rows. It stores a predicate
 // that covers the matching rows, and in the same version the other rows under that predicate, which it spares
 // (docs/internals/protocol/changes.md#other-conditions).
 func (up *updater) deleteFound(ctx context.Context, u *boundUpdate) (deleted int64, err error) {

@@ -141,7 +141,9 @@ func rowsOf(u *boundUpdate, columns []string, where syntax.Expr) *syntax.Select 
 	if columns == nil {
 		query = selectOf(&syntax.Literal{Kind: syntax.Integer, Value: "1"})
 	}
-	query.With, query.From, query.Where = u.stmt.With, u.stmt.From, where
+	query.With = u.stmt.With
+	query.From = u.stmt.From
+	query.Where = where
 	return query
 }
 

@@ -20,7 +20,9 @@ import (
 const (
 	// A backend is purged every interval, and a day after a failure. The first time is one poll after a frontend has
 	// become the leader, since that knows nothing of the last purge.
-	interval, afterFailure, poll = 3 * 24 * time.Hour, 24 * time.Hour, time.Hour
+	interval     = 3 * 24 * time.Hour
+	afterFailure = 24 * time.Hour
+	poll         = time.Hour
 )
 
 // Purger is safe for concurrent use.

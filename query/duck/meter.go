@@ -12,7 +12,7 @@ func WithMeter(ctx context.Context, m Meter) context.Context {
 	return context.WithValue(ctx, meterKey{}, m)
 }
 
-// Measure tells the Meter of a context the processor time that this goroutine takes until it calls done.
+// Measure adds this goroutine's processor time to the context's Meter, until it calls done.
 // It is for work in Go, and counts nothing twice if the engine has called that.
 func Measure(ctx context.Context) (done func()) {
 	m, ok := ctx.Value(meterKey{}).(Meter)

@@ -338,7 +338,8 @@ func listReader(of value.Type, lists mapping.Vector) func(c *block.Column, data 
 	return func(c *block.Column, data unsafe.Pointer, i int) {
 		list := at[listEntry](data, i)
 		text = value.AppendArray(text[:0], of, int(list.length), func(n int) []byte {
-			if n += int(list.offset); !numbers.null(n) {
+			n += int(list.offset)
+			if !numbers.null(n) {
 				return unsafe.Slice(at[byte](numbers.data, n*width), width)
 			}
 			return nil

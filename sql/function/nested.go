@@ -143,7 +143,7 @@ func fromToken(token *expr.Node, typ value.Type) Value {
 	case typ.IsVar():
 		return Value{Node: plain.Node, Type: typ}
 	}
-	if ClassOf(typ).Numeric() { // only null is no number
+	if ClassOf(typ).Numeric() { // every token but null is a number
 		return Typed(typ, "TRY_CAST($1 AS $2)", token, typ)
 	}
 	return Typed(typ.Local(), "CAST($1 AS $2)", plain.Node, typ)

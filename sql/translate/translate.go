@@ -244,7 +244,9 @@ func bindStatement(stmt syntax.Query, env *Env) (_ *Translated, findConstant fun
 		out.Columns[i] = Column{Name: it.Name, Type: typ, DB: it.DB, Table: it.Table, OrgName: it.OrgName, Computed: !it.Declared && it.Literal == nil}
 		out.Columns[i].Stored, out.Columns[i].MadeInstant = storedOf(it.From, q), madeInstants[i]
 	}
-	out.Sleep, out.Warnings, out.Hidden = b.rules.Sleep, b.rules.Warnings, b.views.hidden > 0
+	out.Sleep = b.rules.Sleep
+	out.Warnings = b.rules.Warnings
+	out.Hidden = b.views.hidden > 0
 	out.Lasting = !b.rules.Timed && !b.readsSession
 	return out, func() {
 		if out.NoTable && !rounds {

@@ -125,7 +125,10 @@ func TestReadSomeRows(t *testing.T) {
 		"by addresses": {rowfile.File{Keys: keys, Dead: addresses}, listed},
 		"not deleted":  {rowfile.File{Without: []block.Predicate{{{Column: stored[0], Op: block.GreaterEqual, Values: bound}}}}, vector.All(int(listed[2]))},
 	} {
-		tt.Path, tt.Rows, tt.Bytes, tt.Columns = file.Path, file.Rows, file.Bytes, file.Columns
+		tt.Path = file.Path
+		tt.Rows = file.Rows
+		tt.Bytes = file.Bytes
+		tt.Columns = file.Columns
 		got := tf.all(cols, tf.codec.Read(t.Context(), tt.File, cols))
 		want, _ := rows.Gather(tt.rows).Project(stored, cols)
 		if diff := blocktest.Diff(got.Gather(got.SortPermutation([]int{0})), want); diff != "" {
