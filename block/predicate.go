@@ -29,9 +29,12 @@ const (
 	Paired
 	// Hashed is an In whose Values are INTs, the hashes of the column's values. No rowset has it.
 	Hashed
+	// InTuple adds its column to a tuple. Such terms are the only ones of their predicate, and only the last has Values:
+	// the INTs that TupleHash gives for the rows that pass. No rowset has it.
+	InTuple
 )
 
-// Term is a test of one column. NULL passes only IsNull.
+// Term is a test of one column. NULL passes only IsNull and InTuple.
 type Term struct {
 	// Of Column only the unique id, the type and the default count.
 	Column value.Column
@@ -64,6 +67,36 @@ func InPairs(first, second value.Column, pairs *Block) Predicate {
 	return Predicate{{Column: first, Op: In, Values: values(0)}, {Column: second, Op: Paired, Values: values(1)}}
 }
 
+// InTuples matches the rows whose values in some columns have one of some hashes, which are in ascending order.
+func InTuples(columns []value.Column, hashes []int32) (p Predicate) {
+	for _, c := range columns {
+		p = append(p, Term{Column: c, Op: InTuple, Values: New([]value.Type{hashType})})
+	}
+	last := p[len(p)-1].Values
+	for _, hash := range hashes {
+		last.Col(0).AppendInt64(int64(hash))
+		last.EndRow()
+	}
+	return p
+}
+
+// TupleHash is the hash of a row's values in the columns from first on.
+func (b *Block) TupleHash(row, first int) int32 {
+	var key []byte
+	for i := first; i < len(b.cols); i++ {
+		key = b.Col(i).AppendKey(key, row)
+	}
+	return int32(crc32.ChecksumIEEE(key))
+}
+
+// Loosened matches all rows that p does, by the terms to keep. It shares the memory of p.
+func (p Predicate) Loosened(keep func(Term) bool) Predicate {
+	if slices.ContainsFunc(p, func(t Term) bool { return t.Op == InTuple && !keep(t) }) {
+		return nil
+	}
+	return slices.DeleteFunc(p, func(t Term) bool { return !keep(t) })
+}
+
 // Masked matches all rows that p does, and hardly any others, but has the values of its lists only as hashes.
 func (p Predicate) Masked() Predicate {
 	masked := slices.Clone(p)
@@ -85,6 +118,11 @@ var hashType = value.Type{Kind: value.Int}
 
 func hashOf(c *Column, row int) int64 { return int64(int32(crc32.ChecksumIEEE(c.Raw(row)))) }
 
+func (t *Term) hasHash(hash int64) bool {
+	_, found := sort.Find(t.Values.Rows(), func(i int) int { return cmp.Compare(hash, t.Values.Col(0).Int64(i)) })
+	return found
+}
+
 // compare orders a value of c, which is not NULL, and one of the term's.
 func (t *Term) compare(c *Column, row, i int) int {
 	return value.Compare(c.typ, c.Raw(row), t.Values.Col(0).Raw(i))
@@ -99,7 +137,7 @@ func (t *Term) passesPair(in *Term, before, c *Column, row int) bool {
 	return found
 }
 
-// Passes tests a value of c, which has the type of Values. The term is not Paired.
+// Passes tests a value of c, which has the type of Values. The term is neither Paired nor InTuple.
 func (t *Term) Passes(c *Column, row int) bool {
 	if c.IsNull(row) {
 		return t.Op == IsNull
@@ -110,9 +148,7 @@ func (t *Term) Passes(c *Column, row int) bool {
 		_, found := sort.Find(t.Values.Rows(), compare)
 		return found == (t.Op == In)
 	case Hashed:
-		hash := hashOf(c, row)
-		_, found := sort.Find(t.Values.Rows(), func(i int) int { return cmp.Compare(hash, t.Values.Col(0).Int64(i)) })
-		return found
+		return t.hasHash(hashOf(c, row))
 	case Less:
 		return compare(0) < 0
 	case LessEqual:
@@ -129,20 +165,25 @@ func (t *Term) Passes(c *Column, row int) bool {
 func (b *Block) Matched(have []value.Column, predicates []Predicate) ([]bool, error) {
 	matched := make([]bool, b.rows)
 	for _, p := range predicates {
+		var columns []value.Column
+		for _, t := range p {
+			columns = append(columns, t.Column)
+		}
+		tested, err := b.Project(have, columns)
+		if err != nil {
+			return nil, err
+		}
 		rows := b.SortPermutation(nil)
-		var before *Column
 		for n, t := range p {
-			tested, err := b.Project(have, []value.Column{t.Column})
-			if err != nil {
-				return nil, err
-			}
 			rows = slices.DeleteFunc(rows, func(i int32) bool {
-				if t.Op == Paired {
-					return !t.passesPair(&p[n-1], before, tested.Col(0), int(i))
+				switch t.Op {
+				case Paired:
+					return !t.passesPair(&p[n-1], tested.Col(n-1), tested.Col(n), int(i))
+				case InTuple:
+					return n == len(p)-1 && !t.hasHash(int64(tested.TupleHash(int(i), 0)))
 				}
-				return !t.Passes(tested.Col(0), int(i))
+				return !t.Passes(tested.Col(n), int(i))
 			})
-			before = tested.Col(0)
 		}
 		for _, i := range rows {
 			matched[i] = true
@@ -220,14 +261,15 @@ func DecodePredicate(src []byte) (p Predicate, err error) {
 			t.Column.Type.Of, src = string(rest[:size]), rest[size:]
 		}
 		t.Values = New([]value.Type{t.Column.Type})
-		if t.Op == Hashed {
+		if t.Op >= Hashed {
 			t.Values = New([]value.Type{hashType})
 		}
 		if src, err = DecodeAppend(t.Values, src); err != nil {
 			return nil, err
 		}
 		follows := len(p) > 0 && p[len(p)-1].Op == In && p[len(p)-1].Values.Rows() == t.Values.Rows()
-		if t.Op < In || t.Op > Hashed || (t.Values.Rows() == 0) != (t.Op == IsNull || t.Op == NotNull) || t.Op == Paired && !follows {
+		bare := t.Op == IsNull || t.Op == NotNull || t.Op == InTuple && len(src) > 0
+		if t.Op < In || t.Op > InTuple || (t.Values.Rows() == 0) != bare || t.Op == Paired && !follows {
 			return nil, corrupt("a predicate has operator %d with %d values", t.Op, t.Values.Rows())
 		}
 		p = append(p, t)

@@ -28,6 +28,7 @@ func FuzzPredicate(f *testing.F) {
 	for i := range sample {
 		f.Add(sample[:i+1])
 	}
+	f.Add(AppendPredicate(nil, InTuples(Tested([]Predicate{samplePredicate()}), []int32{-1, 7})))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		p, err := DecodePredicate(data)
 		if err != nil {

@@ -45,7 +45,7 @@ func markRemoved(gone []bool, t *meta.Table, have []value.Column, rows *block.Bl
 	predicates := make([]block.Predicate, max(len(r.Predicates), 1)) // an empty one matches all rows
 	for i, encoded := range r.Predicates {
 		p, _ := block.DecodePredicate(encoded) // nil after an error
-		predicates[i] = slices.DeleteFunc(p, func(term block.Term) bool { return !decides(term) })
+		predicates[i] = p.Loosened(decides)
 	}
 	matched, errMatch := rows.Matched(have, predicates)
 	var by []value.Column

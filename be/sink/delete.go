@@ -84,7 +84,6 @@ func (w *write) addDeletes(ctx context.Context, parts []*meta.Partition, predica
 }
 
 func (w *write) addDelete(ctx context.Context, parts []*meta.Partition, predicate []byte) error {
-	w.deletions = append(w.deletions, &fepb.Deletion{TableId: w.t.ID, Predicate: predicate})
 	var built []builtRowset
 	for _, part := range parts {
 		for _, tablet := range part.Tablets {

@@ -48,7 +48,6 @@ type write struct {
 	overwrites bool
 	columns    []*bepb.ColumnDesc
 	tablets    map[int64]*tabletWrite
-	deletions  []*fepb.Deletion
 	// rows and bytes are what was written so far, in memory.
 	rows, bytes int64
 	// backlog is the wait for the replicas' backlog that a throttled transaction was spared.
@@ -257,7 +256,7 @@ func (w *write) quick() bool {
 
 // written is what the commit names, tablets in the order of their ids.
 func (w *write) written() *Written {
-	out := &Written{TableID: w.t.ID, Rows: w.rows, Bytes: w.bytes, Partitions: w.mirrored(), partial: w.partial, streamed: w.stream, backlog: w.backlog, Deletions: w.deletions}
+	out := &Written{TableID: w.t.ID, Rows: w.rows, Bytes: w.bytes, Partitions: w.mirrored(), partial: w.partial, streamed: w.stream, backlog: w.backlog}
 	if w.mirror != nil {
 		out.backlog += w.mirror.backlog
 	}

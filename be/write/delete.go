@@ -60,7 +60,7 @@ func (w *Writer) writeDelete(ctx context.Context, tx sink.Txn, item *bepb.LoadIt
 		return err
 	}
 	written.Partitions = append(written.Partitions, more.Partitions...)
-	written.Deletions = more.Deletions
+	written.Deletions = []*fepb.Deletion{{TableId: t.ID, Predicate: item.Delete}}
 	for _, p := range t.Partitions {
 		if !considered[p.ID] {
 			written.Bases = append(written.Bases, &fepb.Base{PartitionId: p.ID})

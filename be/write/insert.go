@@ -131,9 +131,12 @@ func (in *Inserter) target(ctx context.Context, job *bepb.InsertJob) (*insert.Ta
 	if err != nil {
 		return nil, err
 	}
-	if o := job.Load.Overwrite; o != nil && !o.NewPartitions {
+	switch o := job.Load.Overwrite; {
+	case job.Load.Stored:
+		err = target.IntoAgain(job.Load.Partitions)
+	case o != nil && !o.NewPartitions:
 		err = target.IntoPresent(job.Load.Partitions)
-	} else {
+	default:
 		err = target.Into(job.Load.Partitions)
 	}
 	db, _ := in.s.w.Tables.Catalog.DatabaseByID(t.DBID)
@@ -183,7 +186,7 @@ func (in *Inserter) write(ctx context.Context, tx sink.Txn, t *meta.Table, job *
 		return b, err
 	}
 	var written *sink.Written
-	if deletes := job.Load.Deletes; deletes != nil { // these rows are stored already, so no quota refuses them
+	if deletes := job.Load.Deletes; deletes != nil {
 		written, err = w.Sink.StreamAfterDeletes(ctx, tx, t, job.Load.Partitions, deletes, rows)
 	} else {
 		written, err = w.Sink.WriteStream(ctx, tx, t, w.prepareItemRows(tx, t, job.Load, rows))

@@ -150,7 +150,7 @@ func (w *Writer) findTable(ctx context.Context, item *bepb.LoadItem) (*meta.Tabl
 // writeUnderLease sends rows to the replicas, and leaves their commit to the frontend.
 func (w *Writer) writeUnderLease(ctx context.Context, t *meta.Table, item *bepb.LoadItem) (*bepb.LoadReply, error) {
 	rows, err := decode(t, item.Block)
-	if err == nil && rows.Rows() > 0 {
+	if err == nil && rows.Rows() > 0 && !item.Stored {
 		err = w.admit(t, rows)
 	}
 	if err != nil {
@@ -169,6 +169,6 @@ func (w *Writer) writeUnderLease(ctx context.Context, t *meta.Table, item *bepb.
 }
 
 func writtenReply(w *sink.Written) (*bepb.LoadReply, error) {
-	b, err := proto.Marshal(&fepb.CommitRequest{Partitions: w.Partitions, LoadedRows: w.Rows, Deletions: w.Deletions})
+	b, err := proto.Marshal(&fepb.CommitRequest{Partitions: w.Partitions, LoadedRows: w.Rows})
 	return &bepb.LoadReply{Written: b}, err
 }

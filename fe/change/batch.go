@@ -164,13 +164,16 @@ func (b *batch) run(ctx context.Context, store Store) {
 // plan collects the tables, and the keys that are read of each.
 func (b *batch) plan() (Lease, map[int64]*keySet) {
 	lease, keys := Lease{Label: b.members[0].Label, Earlier: b.earlier, Visible: b.members[0].Visible, Claim: b.members[0].Claim}, map[int64]*keySet{}
+	lease.Adds = map[int64]bool{}
 	for _, m := range b.members {
 		for _, c := range m.Checks {
 			lease.Read = append(lease.Read, c.Tables...)
 		}
 		for _, s := range m.Steps {
 			if s.deletes != nil {
-				lease.Deletes = append(lease.Deletes, Delete{s.table.Table, s.deletes})
+				lease.Deletes = append(lease.Deletes, *s.deletes)
+			} else {
+				lease.Adds[s.table.ID] = true
 			}
 			if s.keys == nil {
 				continue

@@ -30,6 +30,8 @@ type Lease struct {
 	Label       string
 	// Deletes apply to the rows that were stored before.
 	Deletes []Delete
+	// Adds has the ids of the tables that may get other rows than those which Deletes spare.
+	Adds map[int64]bool
 	// Earlier bounds the wait for earlier rows, which then fails as doriserr.Blocked, and
 	// Visible that for these to become visible.
 	Earlier, Visible time.Duration

@@ -1,12 +1,14 @@
 package change
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"dorisgo/block"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 	"dorisgo/sql/syntax"
 	"dorisgo/value"
 )
@@ -16,6 +18,8 @@ const (
 	coverColumns = 8
 	// A Cover lists at most so many values of a column, and so many bytes.
 	coverValues, coverBytes = 4096, 48 << 10
+	// coverTuples bounds the hashes of Removed, so that they take at most half of a table's removals.
+	coverTuples = txn.MaxRemovalBytes / 8
 )
 
 // Cover finds a predicate that matches all rows that it is given, and few others.
@@ -23,6 +27,9 @@ type Cover struct {
 	// Rows counts the rows so far.
 	Rows    int64
 	columns []coveredColumn
+	// tuple are the columns of Removed, and hashes those of the rows' values in them, or nil once they are too many.
+	tuple  []value.Column
+	hashes map[int32]bool
 }
 
 // coveredColumn has the values that a column has had so far.
@@ -45,20 +52,48 @@ func NewCover(t *meta.Table, where syntax.Expr) *Cover {
 		if typ.Kind == value.Float || typ.Kind == value.Double || typ.IsJSON() || typ.IsNested() || typ.IsSet() || t.Keys == meta.AggregateKeys && !c.Key {
 			continue
 		}
-		if slices.Contains(t.Partitioning.Columns, i) || syntax.Contains(where, func(e *syntax.Column) bool { return strings.EqualFold(e.Name, c.Name) }) {
+		if slices.Contains(t.Partitioning.Columns, i) || isNamed(where, c.Name) {
 			preferred = append(preferred, coveredColumn{column: stored})
 		} else {
 			others = append(others, coveredColumn{column: stored})
 		}
 	}
 	all := slices.Concat(preferred, others)
-	return &Cover{columns: all[:min(len(all), coverColumns)]}
+	return &Cover{columns: all[:min(len(all), coverColumns)], tuple: decidingColumns(t, where), hashes: map[int32]bool{}}
+}
+
+func isNamed(where syntax.Expr, column string) bool {
+	return syntax.Contains(where, func(e *syntax.Column) bool { return strings.EqualFold(e.Name, column) })
+}
+
+// decidingColumns tell whether a row that is sent again has matched a condition. They are those that the condition
+// names, or all that such a row has as it is stored, if the condition also names another.
+func decidingColumns(t *meta.Table, where syntax.Expr) []value.Column {
+	var named, all []value.Column
+	namesOther := false
+	for _, c := range t.Visible() {
+		if c.Varies() || c.Type.IsSet() || t.Keys == meta.AggregateKeys && !c.Key {
+			namesOther = namesOther || isNamed(where, c.Name)
+			continue
+		}
+		all = append(all, c.Stored())
+		if isNamed(where, c.Name) {
+			named = append(named, c.Stored())
+		}
+	}
+	if namesOther {
+		return all
+	}
+	return named
 }
 
 // Names are those of the columns that Add takes. There may be none.
 func (c *Cover) Names() (names []string) {
 	for _, col := range c.columns {
 		names = append(names, col.column.Name)
+	}
+	for _, col := range c.tuple {
+		names = append(names, col.Name)
 	}
 	return names
 }
@@ -70,8 +105,23 @@ func (c *Cover) Add(rows *block.Block) error {
 			c.columns[i].add(rows.Col(i), row)
 		}
 	}
+	for row := 0; row < rows.Rows() && c.hashes != nil; row++ {
+		c.hashes[rows.TupleHash(row, len(c.columns))] = true
+		if len(c.hashes) > coverTuples {
+			c.hashes = nil
+		}
+	}
 	c.Rows += int64(rows.Rows())
 	return nil
+}
+
+// Removed tells the rows that the Cover was given from the others under its Predicate, so that a retry of a request
+// does not store those others again (txn.Removal). It is nil if there are too many different rows for that.
+func (c *Cover) Removed() block.Predicate {
+	if len(c.tuple) == 0 || len(c.hashes) == 0 {
+		return nil
+	}
+	return block.InTuples(c.tuple, slices.Sorted(maps.Keys(c.hashes)))
 }
 
 func (c *coveredColumn) add(from *block.Column, row int) {

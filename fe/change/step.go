@@ -35,8 +35,8 @@ type Step struct {
 	conv *insert.Converter
 	// keys are those whose rows it reads; nil if it only writes.
 	keys *keySet
-	// deletes is the predicate of a Delete, or nil.
-	deletes block.Predicate
+	// deletes is set in the step of a Delete, which writes only the rows that it spares.
+	deletes *Delete
 	// compute fills in an outcome from what that saw. Without it the step needs the rows
 	// that first saw.
 	compute func(context.Context, *outcome) error

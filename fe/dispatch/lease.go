@@ -67,6 +67,8 @@ type tableRows struct {
 	rows  *block.Block
 	// deletes are encoded predicates.
 	deletes [][]byte
+	// stored says that the table already has the rows.
+	stored bool
 }
 
 // retryable is the failure of a lease that stored nothing, where another lease may succeed.
@@ -245,10 +247,20 @@ func (l *Lease) Write(table *meta.Table, rows *block.Block) {
 	}
 }
 
-// Delete removes rows from a table without a UNIQUE KEY that the lease reads. It spares all rows of Write.
-func (l *Lease) Delete(table *meta.Table, p block.Predicate) {
+// Delete removes rows from a table without a UNIQUE KEY that the lease reads. It spares all rows of Write,
+// and adds says whether any of those are new.
+func (l *Lease) Delete(table *meta.Table, p block.Predicate, adds bool) {
 	r := l.of(table)
 	r.deletes = append(r.deletes, block.AppendPredicate(nil, p))
+	r.stored = !adds
+}
+
+// Removes tells the commit which rows a table loses by a predicate: all under it, or those of removed unless that is nil.
+func (l *Lease) Removes(table *meta.Table, p, removed block.Predicate) {
+	if removed != nil {
+		p = removed
+	}
+	l.commit.Deletions = append(l.commit.Deletions, &fepb.Deletion{TableId: table.ID, Predicate: block.AppendPredicate(nil, p)})
 }
 
 // Claim makes the commit take tokens. After the FSM time beginBy, another attempt may have stored them and been forgotten.
@@ -309,7 +321,7 @@ func (l *Lease) send(ctx context.Context) error {
 	for i, r := range l.rows {
 		item := &bepb.LoadItem{
 			RequestId: l.request.RequestId, Turn: l.forBackend(), TableId: r.table.ID, SchemaVersion: r.table.SchemaVersion,
-			Block: block.AppendEncoded(nil, r.rows), Deletes: r.deletes,
+			Block: block.AppendEncoded(nil, r.rows), Deletes: r.deletes, Stored: r.stored,
 		}
 		g.Go(func() (err error) {
 			replies[i], err = l.d.Backends.Load(ctx, be, item)
@@ -334,7 +346,6 @@ func (l *Lease) note(replies ...*bepb.LoadReply) error {
 			return fmt.Errorf("cannot read what a backend wrote: %w", err)
 		}
 		l.commit.Partitions = append(l.commit.Partitions, part.Partitions...)
-		l.commit.Deletions = append(l.commit.Deletions, part.Deletions...)
 		l.commit.LoadedRows += part.LoadedRows
 	}
 	return nil

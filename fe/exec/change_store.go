@@ -43,7 +43,8 @@ func (c changeStore) UnderLease(ctx context.Context, r change.Lease, compute fun
 	request := dispatch.LeaseRequest{Read: r.Read, Blind: r.Blind, Label: r.Label, Visible: r.Visible, Earlier: r.Earlier, TokenTable: r.Claim.Table}
 	return c.srv.Dispatch.WithLease(ctx, request, func(ctx context.Context, t *dispatch.Lease) error {
 		for _, d := range r.Deletes {
-			t.Delete(d.Table, d.Predicate)
+			t.Delete(d.Table, d.Predicate, r.Adds[d.Table.ID])
+			t.Removes(d.Table, d.Predicate, d.Removed)
 		}
 		if err := compute(ctx, t.Write); err != nil {
 			return err

@@ -73,6 +73,7 @@ func (up *updater) replaceCovered(ctx context.Context, u *boundUpdate, lease *di
 	b := newBackendInsert(up.caller, u.db, u.table, columnNames(u.table), u.env.Now)
 	b.lease = lease
 	b.job.Load.Deletes = [][]byte{block.AppendPredicate(nil, c.predicate)}
+	b.job.Load.Stored = true
 	b.job.Load.Partitions = u.stmt.Target.Partitions
 	if err := up.reader.withQuery(ctx, up.newID(), c.others, func(r *dispatch.Query) error { return b.write(ctx, r) }); err != nil {
 		return err
@@ -84,6 +85,7 @@ func (up *updater) replaceCovered(ctx context.Context, u *boundUpdate, lease *di
 		return doriserr.New(doriserr.Deadlock, "nothing was deleted: a partition of the table or the result of a subquery has changed meanwhile. "+
 			"Try again, and if the subquery keeps changing, copy its result into a table first")
 	}
+	lease.Removes(u.table, c.predicate, cover.Removed())
 	return lease.Wrote(b.outcome, 0)
 }
 
@@ -115,14 +117,14 @@ func (up *updater) deleteFoundAtCommit(ctx context.Context, u *boundUpdate, matc
 	if err != nil {
 		return 0, err
 	}
+	if err := target.IntoAgain(nil); err != nil {
+		return 0, err
+	}
 	conv, rows := insert.NewConverter(target), block.New(u.table.Types())
 	if err := cmp.Or(conv.Append(rows, others.rows), checkRewritten(conv.Result())); err != nil {
 		return 0, err
 	}
-	if err := open.Delete(change.Delete{Table: u.table, Predicate: c.predicate}); err != nil {
-		return 0, err
-	}
-	return cover.Rows, open.Insert(u.table, rows)
+	return cover.Rows, open.Delete(change.Delete{Table: u.table, Predicate: c.predicate, Removed: cover.Removed()}, rows)
 }
 
 // boundCover is a change.Cover in the forms that queries and tablets take.

@@ -101,7 +101,7 @@ func (up *updater) deleteAtCommit(ctx context.Context, u *boundUpdate, predicate
 	before := up.txns.open.Mark()
 	err = up.holdRows(ctx, u, tr, dispatch.Sink{Block: func(*block.Block) error { return nil }})
 	if err == nil {
-		err = up.txns.open.Delete(change.Delete{Table: u.table, Predicate: predicate})
+		err = up.txns.open.Delete(change.Delete{Table: u.table, Predicate: predicate}, nil)
 	}
 	if err != nil {
 		up.txns.open.Rewind(before)

@@ -9,6 +9,7 @@ var tokenMutations = []mutation{
 	{"tokens-at-commit: a slow decision keeps the rows", "groupcommit/commit.go", `for b.txn.Claim != nil &&`, `for false &&`, "groupcommit", "TestASlowDecisionKeepsTheRows"},
 	{"derived-tokens: a group merges its own repeats", "groupcommit/commit.go", `b.blk = b.mergeRepeats(&b.tokens, b.blk)`, ``, "groupcommit", "TestTriesInOneGroup"},
 	{"derived-tokens: and so does its replay", "groupcommit/replay.go", `rows = p.mergeRepeats(&tokens, rows)`, ``, "groupcommit", "TestTriesInOneGroup"},
+	{"derived-tokens: the rows that a DELETE spares are not removed", "fe/dispatch/lease.go", `if removed != nil {`, `if false {`, "test/testcluster", "TestRetriedDirectWrites"},
 	{"derived-tokens: a DELETE is a removal", "meta/command_txn.go", `s.noteDeletions(res.Txn, c)`, ``, "test/testcluster", "TestRetriedDirectWrites"},
 	{"derived-tokens: so is a lost partition", "meta/token.go", `if old == nil ||`, `if true ||`, "meta", "TestRemovals"},
 	{"loads-without-a-wal: a slow draft gives way to a group", "groupcommit/atonce.go", `b.commitDraft(ctx, false)`, `b.commitDraft(context.WithoutCancel(ctx), false)`, "test/sim", "TestAQuietTableNeedsAWALOnlyIfItsCommitFails"},

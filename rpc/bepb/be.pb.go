@@ -91,6 +91,8 @@ type LoadItem struct {
 	Delete []byte `protobuf:"bytes,31,opt,name=delete,proto3" json:"delete,omitempty"`
 	// With a turn: the encoded predicates of DELETEs, which do not apply to the rows of this item. From feature level 8 on.
 	Deletes [][]byte `protobuf:"bytes,32,rep,name=deletes,proto3" json:"deletes,omitempty"`
+	// With deletes: the table already has the rows, so neither a quota nor their age refuses them.
+	Stored bool `protobuf:"varint,33,opt,name=stored,proto3" json:"stored,omitempty"`
 	// Label of a load without group commit; empty: the BE makes one.
 	Label     string `protobuf:"bytes,7,opt,name=label,proto3" json:"label,omitempty"`
 	TimeoutMs int64  `protobuf:"varint,8,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
@@ -215,6 +217,13 @@ func (x *LoadItem) GetDeletes() [][]byte {
 		return x.Deletes
 	}
 	return nil
+}
+
+func (x *LoadItem) GetStored() bool {
+	if x != nil {
+		return x.Stored
+	}
+	return false
 }
 
 func (x *LoadItem) GetLabel() string {
@@ -8569,7 +8578,7 @@ var File_bepb_be_proto protoreflect.FileDescriptor
 
 const file_bepb_be_proto_rawDesc = "" +
 	"\n" +
-	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\x1a\x0fbepb/cold.proto\x1a\x10bepb/files.proto\x1a\x12bepb/routine.proto\"\x86\x06\n" +
+	"\rbepb/be.proto\x12\fdorisgo.bepb\x1a\x11bepb/backup.proto\x1a\x0fbepb/cold.proto\x1a\x10bepb/files.proto\x1a\x12bepb/routine.proto\"\x9e\x06\n" +
 	"\bLoadItem\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12\x19\n" +
@@ -8580,7 +8589,8 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x05block\x18\x06 \x01(\fR\x05block\x125\n" +
 	"\apartial\x18\x1e \x01(\v2\x1b.dorisgo.bepb.PartialUpdateR\apartial\x12\x16\n" +
 	"\x06delete\x18\x1f \x01(\fR\x06delete\x12\x18\n" +
-	"\adeletes\x18  \x03(\fR\adeletes\x12\x14\n" +
+	"\adeletes\x18  \x03(\fR\adeletes\x12\x16\n" +
+	"\x06stored\x18! \x01(\bR\x06stored\x12\x14\n" +
 	"\x05label\x18\a \x01(\tR\x05label\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\b \x01(\x03R\ttimeoutMs\x12\x1a\n" +

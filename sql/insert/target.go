@@ -109,6 +109,12 @@ func (g *Target) Into(partitions []string) (err error) {
 	return err
 }
 
+// IntoAgain is Into for rows that the table already has. They pass even if they have expired.
+func (g *Target) IntoAgain(partitions []string) (err error) {
+	g.filter, err = partition.NewFilter(g.table, partitions)
+	return err
+}
+
 // IntoPresent is Into for rows that must not make automatic partitions.
 func (g *Target) IntoPresent(partitions []string) (err error) {
 	fixed := *g.table

@@ -39,6 +39,7 @@ var optional = map[string]string{
 	"dorisgo.bepb.LoadPart":               "sent from meta.RetryLevel on",
 	"dorisgo.bepb.LoadItem.first_auto_id": "no table has a fence below meta.FenceLevel",
 	"dorisgo.bepb.LoadItem.deletes":       "sent from meta.TxnDeleteLevel on",
+	"dorisgo.bepb.LoadItem.stored":        "sent from meta.TxnDeleteLevel on",
 	"dorisgo.bepb.Backend.Purge":          "sent from meta.PurgeLevel on",
 	"dorisgo.bepb.PurgeRequest":           "sent from meta.PurgeLevel on",
 	"dorisgo.bepb.PurgedPartition":        "sent from meta.PurgeLevel on",

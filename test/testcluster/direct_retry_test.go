@@ -19,7 +19,7 @@ func TestRetriedDirectWrites(t *testing.T) {
 		"rows": retriedRows, "removals": resentAfterRemoval, "bad rows": resentWithMoreGoodRows, "tokens": directTokens, "ids": documentsWithIDs, "crowd": retriedInACrowd,
 		"points": mergedPoints, "layouts of points": layoutsOfPoints, "rewrite": retriedAcrossRewrite,
 		"expiry":        func(s *session, a, b sender) { retriedAcrossExpiry(c, s, a, b) },
-		"kept bad rows": retriedWithBadRows, "many loads": tokenOfManyLoads,
+		"kept bad rows": retriedWithBadRows, "many loads": tokenOfManyLoads, "spared rows": resentBesideSparedRows,
 		"other rows": func(s *session, a, b sender) { resentAsOtherRows(c, s, a, b) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -199,6 +199,57 @@ func resentAfterRemoval(s *session, a, b sender) {
 			s.want(fmt.Sprintf("SELECT v /* %s: %.100s */ FROM m WHERE v > 0 ORDER BY 1", mode, step.statements), "1", "2", "3")
 		}
 	}
+}
+
+// resentBesideSparedRows deletes rows by a query, whose predicate also covers the other rows of their request.
+func resentBesideSparedRows(s *session, a, b sender) {
+	s.script("CREATE DATABASE spared\nUSE spared\nSET time_zone = 'Europe/Berlin'")
+	tables := 0
+	resend := func(definition string, values []string, conditions ...string) {
+		tables++
+		table := fmt.Sprint("t", tables)
+		s.exec("CREATE TABLE " + table + " " + definition + " DISTRIBUTED BY HASH(time) BUCKETS 1")
+		var request string
+		for n, v := range values {
+			request += fmt.Sprintf("{\"index\":{}}\n"+`{"@timestamp":"2026-01-02T00:00:00.00000%dZ","c":%s,"n":%d}`+"\n", 1+n%2, v, n)
+		}
+		path := "/elasticsearch/spared/" + table + "/_bulk"
+		a.want(path, request, 200, `"errors":false`)
+		for _, where := range conditions {
+			for _, autocommit := range []string{"0", "1"} {
+				s.exec("SET autocommit = " + autocommit)
+				s.script("DELETE FROM " + table + " WHERE " + where + "\nCOMMIT")
+				s.want("SELECT count(*) FROM "+table, "2")
+				b.want(path, request, 200, `"errors":false`)
+				s.want(fmt.Sprintf("SELECT n /* %s: %s */ FROM %s ORDER BY 1", definition, where, table), "0", "1", "2", "3")
+			}
+		}
+	}
+	for typ, v := range map[string][2]string{
+		"BOOLEAN":                  {"true", "false"},
+		"LARGEINT":                 {`"-170141183460469231731687303715884105727"`, "1"},
+		"DECIMAL(9, 2)":            {"-1.5", "null"},
+		"DECIMAL(38, 10)":          {"-1.5", "0.0000000001"},
+		"FLOAT":                    {"0.1", "-3.4e38"},
+		"DOUBLE":                   {"0.1", "-0.0"},
+		"DATE":                     {`"0001-01-01"`, `"9999-12-31"`},
+		"DATETIME(3)":              {`"2025-03-30 02:30:00.001"`, "null"},
+		"TIMESTAMPTZ":              {`"2025-10-26 02:30:00+02:00"`, `"2025-10-26 02:30:00+01:00"`},
+		"TIME(6)":                  {`"-838:59:59"`, `"00:00:00.000001"`},
+		"CHAR(4)":                  {`""`, `"a "`},
+		"STRING":                   {`"ß😀"`, "null"},
+		"JSON":                     {`{"b": 1.0, "a": [null]}`, `"1"`},
+		"VARIANT":                  {`{"b": 1.0, "a": [null]}`, `"text"`},
+		"ARRAY<STRING>":            {"[]", `["a\"", null]`},
+		"MAP<STRING, INT>":         {`{"b": 1, "a": null}`, "null"},
+		"STRUCT<a: INT, b: FLOAT>": {`{"a": 1, "b": 0.1}`, `{"a": null, "b": 2}`},
+	} {
+		resend("(time DATETIME(6) NOT NULL, c "+typ+", n DOUBLE) DUPLICATE KEY(time)", []string{v[0], v[0], v[1], v[1]}, "n % 3 = 0 OR c IS NULL AND n < 0")
+	}
+	values := []string{"1", "1", "2", "2"}
+	resend("(time DATETIME(6) NOT NULL, c INT, n DOUBLE, came DATETIME(6) DEFAULT CURRENT_TIMESTAMP(6)) DUPLICATE KEY(time)", values,
+		"n IN (SELECT 0 UNION SELECT 3)", "n % 3 = 0 AND came IS NOT NULL")
+	resend("(time DATETIME(6) NOT NULL, c INT, n DOUBLE SUM) AGGREGATE KEY(time, c)", values, "n % 3 = 0", "(c + microsecond(time)) % 2 = 0")
 }
 
 // resentAsOtherRows deletes rows by a value that a repeat of their request no longer has.

@@ -47,6 +47,8 @@ func TestDataQuota(t *testing.T) {
 	s.script(`CREATE TABLE u (k INT, v INT) UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1
 		INSERT INTO u VALUES (1, 1), (2, 2), (3, 3), (4, 4)
 		INSERT INTO t VALUES (0)
+		CREATE TABLE spared (k INT, n DOUBLE) DISTRIBUTED BY HASH(k) BUCKETS 1
+		INSERT INTO spared VALUES (1, 1), (1, 2), (1, 3)
 		SET group_commit = async_mode
 		INSERT /* group_commit_token='insert' */ INTO t VALUES (1)`)
 	c.streamLoader(t, 0)(strings.NewReader("3"), "group_commit_token", "load")
@@ -86,7 +88,16 @@ func TestDataQuota(t *testing.T) {
 	s.eventually(time.Minute, "SELECT k FROM t ORDER BY k", "0", "1", "2", "3")
 	s.script(`DELETE FROM u WHERE k = 2
 		DELETE FROM u WHERE v = 3
-		DELETE FROM t WHERE k = 0`)
+		DELETE FROM t WHERE k = 0
+		BEGIN
+		DELETE FROM spared WHERE n + 1 = 2
+		INSERT INTO spared VALUES (1, 9)`)
+	s.refused("COMMIT", overQuota)
+	s.script(`DELETE FROM spared WHERE n + 1 = 2
+		BEGIN
+		DELETE FROM spared WHERE n + 1 = 3
+		COMMIT`)
+	s.want("SELECT n FROM spared", "3")
 	if got := c.askLoadAPI(t, "u/_stream_load", "4\t4", "merge_type", "DELETE"); !strings.Contains(got, "Success") {
 		t.Errorf("a load of deletes: %s", got)
 	}
@@ -94,7 +105,7 @@ func TestDataQuota(t *testing.T) {
 	s.want("SELECT v FROM m", "1")
 
 	// The leader follows the size in both directions.
-	s.exec("DROP TABLE t, u, m, docs")
+	s.exec("DROP TABLE t, u, m, docs, spared")
 	s.exec("CREATE TABLE t (k INT) DISTRIBUTED BY HASH(k) BUCKETS 1")
 	for _, refused := range []bool{false, true} {
 		followed := poll(t, time.Minute, func() bool {
