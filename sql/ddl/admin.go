@@ -9,39 +9,39 @@ import (
 // admin reads what follows ADMIN.
 func (p *parser) admin() Statement {
 	switch {
-	case p.accept("SET", "FRONTEND"):
+	case p.Accept("SET", "FRONTEND"):
 		s := &AdminSetConfig{}
-		s.All = p.accept("ALL")
-		if p.acceptOne("CONFIG", "CONFIGS") == "" {
-			p.wrong(p.peek(), "CONFIG")
+		s.All = p.Accept("ALL")
+		if p.AcceptOne("CONFIG", "CONFIGS") == "" {
+			p.Wrong(p.Peek(), "CONFIG")
 		}
 		s.Config = p.properties()
-		s.All = s.All || p.accept("ALL")
+		s.All = s.All || p.Accept("ALL")
 		return s
-	case p.accept("SHOW"):
+	case p.Accept("SHOW"):
 		return p.show()
-	case p.accept("CHECK", "TABLET"):
+	case p.Accept("CHECK", "TABLET"):
 		return p.checkTablets()
-	case p.accept("CLAIM", "RESOURCE"):
+	case p.Accept("CLAIM", "RESOURCE"):
 		return &ColdStatement{Verb: "ADMIN CLAIM", Object: Resource, Name: p.nameOrString()}
-	case p.accept("CLEAN", "TRASH"):
+	case p.Accept("CLEAN", "TRASH"):
 		return &AdminCleanTrash{Backends: p.backendList()}
-	case p.accept("COMPACT", "TABLE"):
+	case p.Accept("COMPACT", "TABLE"):
 		s := &AdminCompactTable{Name: p.table(), Partitions: p.partitionNames()}
-		if p.accept("WHERE", "TYPE") {
-			p.expectSign('=')
-			p.str()
+		if p.Accept("WHERE", "TYPE") {
+			p.ExpectSign('=')
+			p.Str()
 		}
 		return s
-	case p.accept("CONFIRM", "CLOCK"):
+	case p.Accept("CONFIRM", "CLOCK"):
 		return &AdminConfirmClock{}
-	case p.accept("REPAIR", "TABLE"):
+	case p.Accept("REPAIR", "TABLE"):
 		return &AdminRepairTable{Name: p.table(), Partitions: p.partitionNames()}
-	case p.accept("CANCEL", "REPAIR", "TABLE"):
+	case p.Accept("CANCEL", "REPAIR", "TABLE"):
 		return &AdminRepairTable{Name: p.table(), Partitions: p.partitionNames(), Cancel: true}
-	case p.accept("SALVAGE", "TABLET"):
+	case p.Accept("SALVAGE", "TABLET"):
 		s := &AdminSalvageTablet{Tablet: p.tabletID()}
-		if p.accept("PROPERTIES") {
+		if p.Accept("PROPERTIES") {
 			s.Properties = p.properties()
 		}
 		return s
@@ -52,43 +52,43 @@ func (p *parser) admin() Statement {
 
 // backendList reads [ON "host:port" | ON ("host:port", ...)].
 func (p *parser) backendList() (names []string) {
-	if !p.accept("ON") {
+	if !p.Accept("ON") {
 		return nil
 	}
-	if !p.acceptSign('(') {
+	if !p.AcceptSign('(') {
 		return []string{p.node()}
 	}
-	for more := true; more; more = p.acceptSign(',') {
+	for more := true; more; more = p.AcceptSign(',') {
 		names = append(names, p.node())
 	}
-	p.expectSign(')')
+	p.ExpectSign(')')
 	return names
 }
 
 // checkTablets reads what follows ADMIN CHECK TABLET.
 func (p *parser) checkTablets() Statement {
 	s := &AdminCheckTablets{}
-	p.expectSign('(')
+	p.ExpectSign('(')
 	for {
 		s.Tablets = append(s.Tablets, p.tabletID())
-		if !p.acceptSign(',') {
+		if !p.AcceptSign(',') {
 			break
 		}
 	}
-	p.expectSign(')')
-	if p.accept("PROPERTIES") {
+	p.ExpectSign(')')
+	if p.Accept("PROPERTIES") {
 		s.Properties = p.properties()
 	}
 	return s
 }
 
 func (p *parser) tabletID() int64 {
-	t := p.peek()
-	id, err := strconv.ParseInt(string(p.text(t)), 10, 64)
+	t := p.Peek()
+	id, err := strconv.ParseInt(string(p.Text(t)), 10, 64)
 	if t.Kind != token.Integer || err != nil {
-		p.wrong(t, "INTEGER_VALUE")
+		p.Wrong(t, "INTEGER_VALUE")
 	}
-	p.next()
+	p.Next()
 	return id
 }
 
@@ -112,7 +112,7 @@ var systemActions = []struct {
 // alterSystem reads what follows ALTER SYSTEM.
 func (p *parser) alterSystem() Statement {
 	for _, a := range systemActions {
-		if p.accept(a.words...) {
+		if p.Accept(a.words...) {
 			return p.nodes(a.action)
 		}
 	}
@@ -123,17 +123,17 @@ func (p *parser) alterSystem() Statement {
 // nodes reads "host:port", ... and what may follow.
 func (p *parser) nodes(a SystemAction) Statement {
 	s := &AlterSystem{Action: a}
-	if p.isWord("TO") {
+	if p.IsWord("TO") {
 		p.unsupported("a cluster of ALTER SYSTEM")
 	}
 	for {
 		s.Hosts = append(s.Hosts, p.node())
-		if !p.acceptSign(',') {
+		if !p.AcceptSign(',') {
 			break
 		}
 	}
 	switch {
-	case p.accept("PROPERTIES"), a == ModifyBackend && p.accept("SET"):
+	case p.Accept("PROPERTIES"), a == ModifyBackend && p.Accept("SET"):
 		s.Properties = p.properties()
 	}
 	return s
@@ -141,28 +141,28 @@ func (p *parser) nodes(a SystemAction) Statement {
 
 // node reads a host in quotes, or an id.
 func (p *parser) node() string {
-	if t := p.peek(); t.Kind == token.Integer {
-		p.next()
-		return string(p.text(t))
+	if t := p.Peek(); t.Kind == token.Integer {
+		p.Next()
+		return string(p.Text(t))
 	}
-	return p.str()
+	return p.Str()
 }
 
 // cancel reads what follows CANCEL.
 func (p *parser) cancel() Statement {
-	if p.accept("LOAD") {
+	if p.Accept("LOAD") {
 		return p.cancelLoad()
 	}
-	if p.isWord("BACKUP", "RESTORE") {
+	if p.IsWord("BACKUP", "RESTORE") {
 		return p.cancelBackup()
 	}
-	if p.accept("ALTER", "TABLE", "COLUMN") {
+	if p.Accept("ALTER", "TABLE", "COLUMN") {
 		return p.cancelAlter()
 	}
-	if p.accept("BUILD", "INDEX", "ON") {
+	if p.Accept("BUILD", "INDEX", "ON") {
 		return &CancelBuildIndex{Name: p.table(), Jobs: p.jobs()}
 	}
-	if !p.accept("DECOMMISSION", "BACKEND") {
+	if !p.Accept("DECOMMISSION", "BACKEND") {
 		p.refuse("CANCEL", "{'ALTER', 'DECOMMISSION', 'LOAD'}")
 	}
 	return p.nodes(CancelDecommission)
@@ -171,11 +171,11 @@ func (p *parser) cancel() Statement {
 // cancelLoad reads what follows CANCEL LOAD.
 func (p *parser) cancelLoad() Statement {
 	s := &CancelLoad{}
-	if p.acceptOne("FROM", "IN") != "" {
+	if p.AcceptOne("FROM", "IN") != "" {
 		s.DB = p.database()
 	}
-	p.expect("WHERE", "LABEL")
-	p.expectSign('=')
-	s.Label = p.str()
+	p.Expect("WHERE", "LABEL")
+	p.ExpectSign('=')
+	s.Label = p.Str()
 	return s
 }

@@ -31,17 +31,17 @@ type CancelAlter struct {
 }
 
 func (p *parser) cancelAlter() Statement {
-	p.expect("FROM")
+	p.Expect("FROM")
 	return &CancelAlter{Name: p.table(), Jobs: p.jobs()}
 }
 
 // jobs reads [(job, ...)].
 func (p *parser) jobs() (ids []int64) {
-	if p.acceptSign('(') {
-		for more := true; more; more = p.acceptSign(',') {
+	if p.AcceptSign('(') {
+		for more := true; more; more = p.AcceptSign(',') {
 			ids = append(ids, p.integer())
 		}
-		p.expectSign(')')
+		p.ExpectSign(')')
 	}
 	return ids
 }
@@ -57,13 +57,13 @@ type RenameTables struct {
 }
 
 func (p *parser) renameTables() Statement {
-	if p.acceptOne("TABLE", "TABLES") == "" {
+	if p.AcceptOne("TABLE", "TABLES") == "" {
 		p.refuse("RENAME", "TABLE")
 	}
 	s := &RenameTables{}
-	for more := true; more; more = p.acceptSign(',') {
+	for more := true; more; more = p.AcceptSign(',') {
 		s.From = append(s.From, p.table())
-		p.expect("TO")
+		p.Expect("TO")
 		s.To = append(s.To, p.table())
 	}
 	return s
@@ -73,11 +73,11 @@ func (p *parser) renameTables() Statement {
 func (p *parser) alterDefinition(name TableName) Statement {
 	s := &AlterTable{Name: name}
 	// Table options need no comma between them.
-	for more := true; more; more = p.acceptSign(',') || p.isWord("COLLATE", "DEFAULT", "CHARSET", "COMMENT", "AUTO_INCREMENT") {
+	for more := true; more; more = p.AcceptSign(',') || p.IsWord("COLLATE", "DEFAULT", "CHARSET", "COMMENT", "AUTO_INCREMENT") {
 		if c := p.alterClause(s); c != nil {
 			s.changes = append(s.changes, c)
 		}
-		if p.isWord("TO", "IN", "FROM") {
+		if p.IsWord("TO", "IN", "FROM") {
 			p.unsupported("ROLLUP")
 		}
 		for _, kv := range p.optionalProperties() {
@@ -90,7 +90,7 @@ func (p *parser) alterDefinition(name TableName) Statement {
 			}
 			seconds, err := strconv.ParseInt(kv.Value, 10, 32)
 			if err != nil || seconds < 1 {
-				p.fail(doriserr.New(doriserr.BadProperty, "Invalid timeout format: %s is not a positive number of seconds", token.Shown([]byte(kv.Value))))
+				p.Fail(doriserr.New(doriserr.BadProperty, "Invalid timeout format: %s is not a positive number of seconds", token.Shown([]byte(kv.Value))))
 			}
 			s.Timeout = time.Duration(seconds) * time.Second
 		}
@@ -100,58 +100,58 @@ func (p *parser) alterDefinition(name TableName) Statement {
 
 // alterHint reads ALGORITHM or LOCK. No change locks the table.
 func (p *parser) alterHint() bool {
-	if p.acceptOne("ALGORITHM", "LOCK") == "" {
+	if p.AcceptOne("ALGORITHM", "LOCK") == "" {
 		return false
 	}
-	p.acceptSign('=')
-	p.name()
+	p.AcceptSign('=')
+	p.Name()
 	return true
 }
 
 func (p *parser) alterClause(s *AlterTable) change {
-	if p.accept("ADD", "PARTITION") || p.accept("DROP", "PARTITION") {
+	if p.Accept("ADD", "PARTITION") || p.Accept("DROP", "PARTITION") {
 		p.unsupported("changing partitions and columns in one statement")
 	}
 	ahead := *p
-	if verb := ahead.acceptOne("ADD", "DROP", "MODIFY", "RENAME"); verb != "" {
-		if object := ahead.acceptOne("PARTITION", "TEMPORARY", "ROLLUP", "DISTRIBUTION"); object != "" {
+	if verb := ahead.AcceptOne("ADD", "DROP", "MODIFY", "RENAME"); verb != "" {
+		if object := ahead.AcceptOne("PARTITION", "TEMPORARY", "ROLLUP", "DISTRIBUTION"); object != "" {
 			p.unsupported("ALTER TABLE " + verb + " " + object)
 		}
 	}
 	var lost []string
 	switch {
-	case p.accept("ADD"):
+	case p.Accept("ADD"):
 		return p.alterAdd()
-	case p.accept("DROP"):
+	case p.Accept("DROP"):
 		return p.alterDrop()
-	case p.accept("COMMENT"), p.acceptBeforeString("MODIFY", "COMMENT"):
-		p.acceptSign('=')
-		text := p.str()
+	case p.Accept("COMMENT"), p.acceptBeforeString("MODIFY", "COMMENT"):
+		p.AcceptSign('=')
+		text := p.Str()
 		return func(b *builder) error { b.t.Comment = text; return nil }
-	case p.isWord("MODIFY", "CHANGE"):
+	case p.IsWord("MODIFY", "CHANGE"):
 		return p.alterModify()
-	case p.accept("ALTER"):
+	case p.Accept("ALTER"):
 		return p.alterDefault()
-	case p.accept("RENAME"):
+	case p.Accept("RENAME"):
 		return p.alterRename(s)
-	case p.accept("ORDER", "BY"):
+	case p.Accept("ORDER", "BY"):
 		names := p.names()
 		return func(b *builder) error { return b.reorder(names) }
-	case p.accept("AUTO_INCREMENT"):
-		p.acceptSign('=')
+	case p.Accept("AUTO_INCREMENT"):
+		p.AcceptSign('=')
 		start := p.integer()
 		return func(b *builder) error { b.t.AutoStart = max(start, 1); return b.checkAutoStart() }
-	case p.accept("ENGINE"):
-		p.acceptSign('=')
+	case p.Accept("ENGINE"):
+		p.AcceptSign('=')
 		if name := upper([]byte(p.nameOrString())); name != "OLAP" && !slices.Contains(mysqlEngines, name) {
 			p.unsupported("ENGINE=" + token.Shown([]byte(name)))
 		}
-	case p.accept("DISTRIBUTED"):
+	case p.Accept("DISTRIBUTED"):
 		if s.Distribution = p.distribution(); s.Distribution.Buckets == 0 {
-			p.fail(analysis("ALTER TABLE ... DISTRIBUTED BY needs a number of BUCKETS"))
+			p.Fail(analysis("ALTER TABLE ... DISTRIBUTED BY needs a number of BUCKETS"))
 		}
 	case p.alterHint():
-	case p.accept("CONVERT", "TO") && p.textOption(&lost), p.ignoredOption(&lost):
+	case p.Accept("CONVERT", "TO") && p.textOption(&lost), p.ignoredOption(&lost):
 		return func(b *builder) error { b.warn(lost...); return nil }
 	default:
 		p.refuse("ALTER TABLE", "{'ADD', 'DROP', 'MODIFY', 'RENAME', 'SET'}")
@@ -162,7 +162,7 @@ func (p *parser) alterClause(s *AlterTable) change {
 // acceptBeforeString reads the words if a string follows them.
 func (p *parser) acceptBeforeString(words ...string) bool {
 	ahead := *p
-	return ahead.accept(words...) && ahead.peek().Kind == token.String && p.accept(words...)
+	return ahead.Accept(words...) && ahead.Peek().Kind == token.String && p.Accept(words...)
 }
 
 // position is FIRST or AFTER a column; the zero value is neither.
@@ -172,10 +172,10 @@ type position struct {
 }
 
 func (p *parser) position() position {
-	if p.accept("AFTER") {
-		return position{after: p.name()}
+	if p.Accept("AFTER") {
+		return position{after: p.Name()}
 	}
-	return position{first: p.accept("FIRST")}
+	return position{first: p.Accept("FIRST")}
 }
 
 func (p *parser) alterAdd() change {
@@ -183,15 +183,15 @@ func (p *parser) alterAdd() change {
 		d := p.index()
 		return func(b *builder) error { return b.addIndexes(d) }
 	}
-	p.accept("COLUMN")
-	ifNotExists, list := p.accept("IF", "NOT", "EXISTS"), p.acceptSign('(')
+	p.Accept("COLUMN")
+	ifNotExists, list := p.Accept("IF", "NOT", "EXISTS"), p.AcceptSign('(')
 	defs := []ColumnDef{p.columnDef()}
-	for list && p.acceptSign(',') {
+	for list && p.AcceptSign(',') {
 		defs = append(defs, p.columnDef())
 	}
 	var at position
 	if list {
-		p.expectSign(')')
+		p.ExpectSign(')')
 	} else {
 		at = p.position()
 	}
@@ -212,16 +212,16 @@ var errPrimaryKey error = doriserr.New(doriserr.Unsupported, "changing the PRIMA
 
 func (p *parser) alterDrop() change {
 	switch {
-	case p.accept("PRIMARY", "KEY"):
-		p.fail(errPrimaryKey)
-	case p.acceptOne("INDEX", "KEY") != "":
+	case p.Accept("PRIMARY", "KEY"):
+		p.Fail(errPrimaryKey)
+	case p.AcceptOne("INDEX", "KEY") != "":
 		return p.dropIndex(false)
-	case p.accept("FOREIGN", "KEY"), p.acceptOne("CHECK", "CONSTRAINT") != "":
+	case p.Accept("FOREIGN", "KEY"), p.AcceptOne("CHECK", "CONSTRAINT") != "":
 		return p.dropIndex(true)
 	}
-	p.accept("COLUMN")
-	ifExists, name := p.accept("IF", "EXISTS"), p.name()
-	p.acceptOne("CASCADE", "RESTRICT")
+	p.Accept("COLUMN")
+	ifExists, name := p.Accept("IF", "EXISTS"), p.Name()
+	p.AcceptOne("CASCADE", "RESTRICT")
 	return func(b *builder) error {
 		if ifExists && b.index(name) < 0 {
 			return nil
@@ -231,7 +231,7 @@ func (p *parser) alterDrop() change {
 }
 
 func (p *parser) dropIndex(constraint bool) change {
-	ifExists, name := p.accept("IF", "EXISTS"), p.name()
+	ifExists, name := p.Accept("IF", "EXISTS"), p.Name()
 	return func(b *builder) error {
 		i := b.findIndex(name, constraint)
 		if i < 0 { // UNIQUE is a constraint too
@@ -252,16 +252,16 @@ func (p *parser) dropIndex(constraint bool) change {
 
 // alterModify reads MODIFY, or CHANGE, which also renames.
 func (p *parser) alterModify() change {
-	renames := p.acceptOne("MODIFY", "CHANGE") == "CHANGE"
-	p.accept("COLUMN")
-	start := p.lex.Pos
-	name := p.name()
+	renames := p.AcceptOne("MODIFY", "CHANGE") == "CHANGE"
+	p.Accept("COLUMN")
+	start := p.Pos
+	name := p.Name()
 	if p.acceptBeforeString("COMMENT") {
-		text := p.str()
+		text := p.Str()
 		return editColumn(name, func(c *meta.Column) { c.Comment = text })
 	}
 	if !renames {
-		p.lex.Pos = start
+		p.Pos = start
 	}
 	d, at := p.columnDef(), p.position()
 	return func(b *builder) error {
@@ -276,26 +276,26 @@ func (p *parser) alterModify() change {
 
 // alterDefault reads [COLUMN] name {SET DEFAULT value | DROP DEFAULT}.
 func (p *parser) alterDefault() change {
-	p.accept("COLUMN")
-	name := p.name()
+	p.Accept("COLUMN")
+	name := p.Name()
 	var d *meta.Default
-	if !p.accept("DROP", "DEFAULT") {
-		p.expect("SET", "DEFAULT")
+	if !p.Accept("DROP", "DEFAULT") {
+		p.Expect("SET", "DEFAULT")
 		d = p.defaultValue()
 	}
 	return editColumn(name, func(c *meta.Column) { c.Default = rounded(d, c.Type) })
 }
 
 func (p *parser) alterRename(s *AlterTable) change {
-	object := p.acceptOne("COLUMN", "INDEX", "KEY")
+	object := p.AcceptOne("COLUMN", "INDEX", "KEY")
 	if object == "" {
-		p.acceptOne("TO", "AS")
+		p.AcceptOne("TO", "AS")
 		s.NewName = p.table()
 		return func(b *builder) error { b.t.Name = s.NewName.Table; return CheckTableName(b.t.Name) }
 	}
-	from := p.name()
-	p.accept("TO")
-	to := p.name()
+	from := p.Name()
+	p.Accept("TO")
+	to := p.Name()
 	if object == "COLUMN" {
 		return func(b *builder) error { return b.renameColumn(from, to) }
 	}

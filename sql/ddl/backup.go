@@ -47,13 +47,13 @@ var backupName = regexp.MustCompile(`^[-\w]+$`)
 
 func (p *parser) checkBackupName(name string) string {
 	if len(name) > 128 || !backupName.MatchString(name) {
-		p.fail(doriserr.New(doriserr.Analysis, "invalid name %.140q: use up to 128 ASCII letters, digits, _ and -", name))
+		p.Fail(doriserr.New(doriserr.Analysis, "invalid name %.140q: use up to 128 ASCII letters, digits, _ and -", name))
 	}
 	return name
 }
 
 func (p *parser) badProperty(format string, args ...any) {
-	p.fail(doriserr.New(doriserr.BadProperty, format, args...))
+	p.Fail(doriserr.New(doriserr.BadProperty, format, args...))
 }
 
 // distinctProperties reads an optional PROPERTIES clause, with its keys in lower case.
@@ -72,16 +72,16 @@ func (p *parser) distinct(list []Property) []Property {
 }
 
 func (p *parser) createRepository() Statement {
-	r := meta.Repository{ReadOnly: p.accept("READ", "ONLY"), Properties: map[string]string{}}
-	p.expect("REPOSITORY")
-	r.Name = p.checkBackupName(p.name())
-	p.expect("WITH")
-	kind := p.acceptOne("S3", "LOCAL")
+	r := meta.Repository{ReadOnly: p.Accept("READ", "ONLY"), Properties: map[string]string{}}
+	p.Expect("REPOSITORY")
+	r.Name = p.checkBackupName(p.Name())
+	p.Expect("WITH")
+	kind := p.AcceptOne("S3", "LOCAL")
 	if kind == "" {
 		p.refuse("a repository WITH", "{'S3', 'LOCAL'}")
 	}
-	p.expect("ON", "LOCATION")
-	if r.Location = p.str(); kind != RepositoryType(&r) {
+	p.Expect("ON", "LOCATION")
+	if r.Location = p.Str(); kind != RepositoryType(&r) {
 		p.badProperty("a location starts with s3:// for WITH S3, and with file:/// for WITH LOCAL")
 	}
 	for _, kv := range p.distinctProperties() {
@@ -99,15 +99,15 @@ func RepositoryType(r *meta.Repository) string {
 }
 
 func (p *parser) dropSnapshot() Statement {
-	s := &DropSnapshot{IfExists: p.accept("IF", "EXISTS"), Name: p.name()}
-	p.expect("ON")
-	s.Repository = p.name()
+	s := &DropSnapshot{IfExists: p.Accept("IF", "EXISTS"), Name: p.Name()}
+	p.Expect("ON")
+	s.Repository = p.Name()
 	return s
 }
 
 func (p *parser) cancelBackup() Statement {
-	s := &CancelBackup{Restore: p.acceptOne("BACKUP", "RESTORE") == "RESTORE"}
-	if p.acceptOne("FROM", "IN") != "" {
+	s := &CancelBackup{Restore: p.AcceptOne("BACKUP", "RESTORE") == "RESTORE"}
+	if p.AcceptOne("FROM", "IN") != "" {
 		s.DB = p.database()
 	}
 	return s
@@ -115,30 +115,30 @@ func (p *parser) cancelBackup() Statement {
 
 // backup reads what follows BACKUP, whose direction is TO, or RESTORE.
 func (p *parser) backup(direction string) Statement {
-	if p.accept("GLOBAL") {
+	if p.Accept("GLOBAL") {
 		return p.globalBackup(direction)
 	}
-	p.expect("SNAPSHOT")
+	p.Expect("SNAPSHOT")
 	name := p.table()
-	p.expect(direction)
-	j := meta.BackupJob{Restore: direction == "FROM", DB: name.DB, Snapshot: p.checkBackupName(name.Table), Repository: p.name(), TimeoutS: 86400}
-	if word := p.acceptOne("ON", "EXCLUDE"); word != "" {
+	p.Expect(direction)
+	j := meta.BackupJob{Restore: direction == "FROM", DB: name.DB, Snapshot: p.checkBackupName(name.Table), Repository: p.Name(), TimeoutS: 86400}
+	if word := p.AcceptOne("ON", "EXCLUDE"); word != "" {
 		j.Exclude = word == "EXCLUDE"
-		p.expectSign('(')
-		for more := true; more; more = p.acceptSign(',') {
+		p.ExpectSign('(')
+		for more := true; more; more = p.AcceptSign(',') {
 			j.Tables = append(j.Tables, p.backupTable(&j))
 		}
-		p.expectSign(')')
+		p.ExpectSign(')')
 	}
 	reserve := p.backupProperties(&j)
 	return &Backup{j, reserve}
 }
 
 func (p *parser) globalBackup(direction string) Statement {
-	p.expect("SNAPSHOT")
-	s := &GlobalBackup{Restore: direction == "FROM", Snapshot: p.checkBackupName(p.name())}
-	p.expect(direction)
-	s.Repository = p.name()
+	p.Expect("SNAPSHOT")
+	s := &GlobalBackup{Restore: direction == "FROM", Snapshot: p.checkBackupName(p.Name())}
+	p.Expect(direction)
+	s.Repository = p.Name()
 	for _, kv := range p.distinctProperties() {
 		if !s.Restore || kv.Key != "hold" || kv.Value != "true" {
 			p.badProperty("%q = %q is not supported: a global snapshot is saved and restored whole", kv.Key, kv.Value)
@@ -149,14 +149,14 @@ func (p *parser) globalBackup(direction string) Statement {
 }
 
 func (p *parser) backupTable(j *meta.BackupJob) meta.BackupTable {
-	t := meta.BackupTable{Name: p.name()}
+	t := meta.BackupTable{Name: p.Name()}
 	if j.Exclude {
 		return t
 	}
-	if t.Partitions = p.partitionNames(); j.Restore && p.accept("AS") {
-		t.Alias = p.name()
+	if t.Partitions = p.partitionNames(); j.Restore && p.Accept("AS") {
+		t.Alias = p.Name()
 		if err := CheckTableName(t.Alias); err != nil {
-			p.fail(err)
+			p.Fail(err)
 		}
 	}
 	return t
@@ -179,7 +179,7 @@ func (p *parser) backupProperties(j *meta.BackupJob) (reserve bool) {
 			j.Timestamp = kv.Value
 		case key == "replication_num", key == "replication_allocation":
 			if j.ReplicationNum, err = prop.Replicas(key, kv.Value); err != nil {
-				p.fail(err)
+				p.Fail(err)
 			}
 		case key == "reserve_replica" && flag:
 			reserve = is("true")

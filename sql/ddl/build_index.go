@@ -15,9 +15,9 @@ type CancelBuildIndex struct {
 
 // buildIndex reads what follows BUILD.
 func (p *parser) buildIndex() Statement {
-	p.expect("INDEX")
-	s := &BuildIndex{Index: p.name()}
-	p.expect("ON")
+	p.Expect("INDEX")
+	s := &BuildIndex{Index: p.Name()}
+	p.Expect("ON")
 	s.Name = p.table()
 	s.Partitions = p.partitionNames()
 	return s

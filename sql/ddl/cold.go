@@ -36,12 +36,12 @@ const maxColdName = 64
 func (p *parser) coldStatement(verb string) Statement {
 	s := &ColdStatement{Verb: verb, Object: Resource, Properties: map[string]string{}}
 	switch {
-	case p.accept("STORAGE", "POLICY"):
+	case p.Accept("STORAGE", "POLICY"):
 		s.Object = StoragePolicy
-	case !p.accept("RESOURCE") && !p.accept("EXTERNAL", "RESOURCE"):
+	case !p.Accept("RESOURCE") && !p.Accept("EXTERNAL", "RESOURCE"):
 		return nil
 	}
-	s.Lenient = verb == "CREATE" && p.accept("IF", "NOT", "EXISTS") || verb == "DROP" && p.accept("IF", "EXISTS")
+	s.Lenient = verb == "CREATE" && p.Accept("IF", "NOT", "EXISTS") || verb == "DROP" && p.Accept("IF", "EXISTS")
 	s.Name = p.nameOrString()
 	if verb == "DROP" {
 		return s
@@ -49,7 +49,7 @@ func (p *parser) coldStatement(verb string) Statement {
 	if !coldName.MatchString(s.Name) {
 		p.badProperty("the name of a %s must have 1 to %d letters, digits, '_' and '-'", strings.ToLower(string(s.Object)), maxColdName)
 	}
-	p.expect("PROPERTIES")
+	p.Expect("PROPERTIES")
 	for _, kv := range p.distinct(p.properties()) {
 		s.Properties[kv.Key] = kv.Value
 	}
@@ -72,23 +72,23 @@ type SetPartitionPolicy struct {
 
 // partitionsPolicy reads a SetPartitionPolicy, or the Tuning of partitions. For any other clause it reads nothing, and returns nil.
 func (p *parser) partitionsPolicy(table TableName) Statement {
-	start, s := p.lex.Pos, &SetPartitionPolicy{Name: table}
-	if !p.accept("MODIFY", "PARTITION") {
+	start, s := p.Pos, &SetPartitionPolicy{Name: table}
+	if !p.Accept("MODIFY", "PARTITION") {
 		return nil
 	}
-	if p.isSign('(') {
+	if p.IsSign('(') {
 		p.list(func() {
-			if s.Partitions != nil || !p.acceptSign('*') {
-				s.Partitions = append(s.Partitions, p.name())
-			} else if !p.isSign(')') {
-				p.wrong(p.peek(), "')'")
+			if s.Partitions != nil || !p.AcceptSign('*') {
+				s.Partitions = append(s.Partitions, p.Name())
+			} else if !p.IsSign(')') {
+				p.Wrong(p.Peek(), "')'")
 			}
 		})
 	} else {
-		s.Partitions = []string{p.name()}
+		s.Partitions = []string{p.Name()}
 	}
 	var props []Property
-	if p.accept("SET") {
+	if p.Accept("SET") {
 		props = p.properties()
 	}
 	tuning := &Tuning{Name: table, partitions: s.Partitions, kind: "ALTER TABLE"}
@@ -97,7 +97,7 @@ func (p *parser) partitionsPolicy(table TableName) Statement {
 		return tuning
 	}
 	if len(props) != 1 || !isStoragePolicy(props[0]) {
-		p.lex.Pos = start
+		p.Pos = start
 		return nil
 	}
 	s.Policy = strings.TrimSpace(props[0].Value)

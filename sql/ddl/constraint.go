@@ -14,9 +14,9 @@ const notEnforced = "NOT ENFORCED"
 // enforcement reads [NOT] ENFORCED, if that follows a constraint.
 func (p *parser) enforcement(d *IndexDef) {
 	switch {
-	case p.accept("NOT", "ENFORCED"):
+	case p.Accept("NOT", "ENFORCED"):
 		d.Dumped, d.Waived = p.dump, true
-	case p.accept("ENFORCED"):
+	case p.Accept("ENFORCED"):
 		d.Dumped = p.dump
 	default:
 		p.waive(d)

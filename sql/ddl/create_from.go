@@ -27,15 +27,15 @@ type CreateTableAs struct {
 
 func (p *parser) createTableLike(t *CreateTable) Statement {
 	s := &CreateTableLike{Name: t.Name, IfNotExists: t.IfNotExists, Source: p.table()}
-	if p.accept("WITH", "ROLLUP") && p.isSign('(') { // no table has any
+	if p.Accept("WITH", "ROLLUP") && p.IsSign('(') { // no table has any
 		p.names()
 	}
 	return s
 }
 
 func (p *parser) createTableAs(t *CreateTable, names []string) Statement {
-	if !p.atQuery() && !p.isWord("VALUES") {
-		p.wrong(p.peek(), "a query")
+	if !p.atQuery() && !p.IsWord("VALUES") {
+		p.Wrong(p.Peek(), "a query")
 	}
 	return &CreateTableAs{Table: t, Names: names, Query: p.rest()}
 }
@@ -43,17 +43,17 @@ func (p *parser) createTableAs(t *CreateTable, names []string) Statement {
 // atQuery reports whether a query comes next, in parentheses or not.
 func (p *parser) atQuery() bool {
 	ahead := *p
-	for ahead.acceptSign('(') {
+	for ahead.AcceptSign('(') {
 	}
-	return ahead.isWord("SELECT", "WITH")
+	return ahead.IsWord("SELECT", "WITH")
 }
 
 // atNames reports whether the next parenthesis opens a list of names without types.
 func (p *parser) atNames() bool {
 	ahead := *p
-	ahead.next()
-	ahead.next()
-	return ahead.isSign(',') || ahead.isSign(')')
+	ahead.Next()
+	ahead.Next()
+	return ahead.IsSign(',') || ahead.IsSign(')')
 }
 
 // QueryColumn is a column of a query's result.

@@ -11,33 +11,40 @@ import (
 )
 
 // createTable reads what follows CREATE TABLE.
-func (p *parser) createTable() Statement {
-	s := &CreateTable{IfNotExists: p.accept("IF", "NOT", "EXISTS"), Name: p.table(), Dump: p.dump}
-	defer p.inTable(s)
-	if p.accept("LIKE") {
+func (p *parser) createTable() (read Statement) {
+	s := &CreateTable{IfNotExists: p.Accept("IF", "NOT", "EXISTS"), Name: p.table(), Dump: p.dump}
+	if err := token.Try(func() { read = p.tableDefinition(s) }); err != nil {
+		p.Fail(s.named(err))
+	}
+	return read
+}
+
+// tableDefinition reads what follows the table's name.
+func (p *parser) tableDefinition(s *CreateTable) Statement {
+	if p.Accept("LIKE") {
 		return p.createTableLike(s)
 	}
 	var names []string
 	switch {
-	case !p.isSign('(') || p.atQuery():
+	case !p.IsSign('(') || p.atQuery():
 	case p.atNames():
 		names = p.names()
 	default:
 		p.tableElements(s)
 	}
 	for !p.atEnd() {
-		if p.accept("WITH", "SYSTEM", "VERSIONING") {
+		if p.Accept("WITH", "SYSTEM", "VERSIONING") {
 			p.lack(&s.Lost, "SYSTEM VERSIONING", "the table keeps no history")
 			continue
 		}
-		if p.accept("AS") || p.atQuery() {
+		if p.Accept("AS") || p.atQuery() {
 			p.impliedKeys(s)
 			return p.createTableAs(s, names)
 		}
 		p.tableClause(s)
 	}
 	if names != nil {
-		p.wrong(p.peek(), "AS SELECT, or a type for each column")
+		p.Wrong(p.Peek(), "AS SELECT, or a type for each column")
 	}
 	p.impliedKeys(s)
 	s.keyChangeLog()
@@ -47,10 +54,10 @@ func (p *parser) createTable() Statement {
 // tableElements reads the columns and indexes between the parentheses. A comma may
 // end them.
 func (p *parser) tableElements(s *CreateTable) {
-	p.expectSign('(')
+	p.ExpectSign('(')
 	for {
 		switch {
-		case p.accept("PERIOD", "FOR"):
+		case p.Accept("PERIOD", "FOR"):
 			p.period(s)
 		case p.atIndex():
 			s.Indexes = append(s.Indexes, p.index())
@@ -58,79 +65,79 @@ func (p *parser) tableElements(s *CreateTable) {
 			c := p.columnDef()
 			s.Columns, s.Indexes = append(s.Columns, c), append(s.Indexes, c.Indexes...)
 		}
-		if !p.acceptSign(',') || p.isSign(')') {
+		if !p.AcceptSign(',') || p.IsSign(')') {
 			break
 		}
 	}
-	p.expectSign(')')
+	p.ExpectSign(')')
 }
 
 // tableClause reads one clause after the columns. Their order is free.
 func (p *parser) tableClause(s *CreateTable) {
 	switch {
-	case p.accept("ENGINE"):
-		p.acceptSign('=')
+	case p.Accept("ENGINE"):
+		p.AcceptSign('=')
 		s.Engine = upper([]byte(p.nameOrString()))
-	case p.accept("DUPLICATE"):
+	case p.Accept("DUPLICATE"):
 		p.keys(s, meta.DuplicateKeys)
-	case p.accept("UNIQUE"), p.accept("PRIMARY"): // here, PRIMARY KEY is StarRocks' name for it
+	case p.Accept("UNIQUE"), p.Accept("PRIMARY"): // here, PRIMARY KEY is StarRocks' name for it
 		p.keys(s, meta.UniqueKeys)
-	case p.accept("AGGREGATE"):
+	case p.Accept("AGGREGATE"):
 		p.keys(s, meta.AggregateKeys)
-	case p.accept("CLUSTER", "BY"), p.accept("ORDER", "BY"):
+	case p.Accept("CLUSTER", "BY"), p.Accept("ORDER", "BY"):
 		s.Lost = append(s.Lost, lostClusterBy)
 		p.list(func() {
-			s.tuned = append(s.tuned, p.name())
-			p.accept("ASC")
+			s.tuned = append(s.tuned, p.Name())
+			p.Accept("ASC")
 		})
-	case p.accept("COMMENT"):
-		p.acceptSign('=')
-		s.Comment = p.str()
+	case p.Accept("COMMENT"):
+		p.AcceptSign('=')
+		s.Comment = p.Str()
 	case p.foreignPartitions(s):
-	case s.Partition == nil && p.isWord("PARTITION", "AUTO"):
+	case s.Partition == nil && p.IsWord("PARTITION", "AUTO"):
 		s.Partition = p.partitionBy()
-	case p.accept("DISTRIBUTED"):
+	case p.Accept("DISTRIBUTED"):
 		s.Distribution = p.distribution()
-	case p.accept("ROLLUP"):
+	case p.Accept("ROLLUP"):
 		s.Lost = append(s.Lost, lostRollup)
 		p.list(func() { s.tuned = append(s.tuned, p.rollup()...) })
-	case p.accept("PROPERTIES"):
+	case p.Accept("PROPERTIES"):
 		s.Properties = append(s.Properties, p.properties()...)
-	case p.accept("BROKER"):
+	case p.Accept("BROKER"):
 		p.unsupported("CREATE TABLE with BROKER")
-	case p.accept("AUTO_INCREMENT"):
+	case p.Accept("AUTO_INCREMENT"):
 		p.autoStart(s)
-	case s.Engine == "MRG_MYISAM" && p.accept("UNION"):
-		p.acceptSign('=')
+	case s.Engine == "MRG_MYISAM" && p.Accept("UNION"):
+		p.AcceptSign('=')
 		p.skipParens()
-	case p.acceptSign(','), p.ignoredOption(&s.Lost):
+	case p.AcceptSign(','), p.ignoredOption(&s.Lost):
 	default:
-		p.wrong(p.peek(), "{<EOF>, 'COMMENT', 'DISTRIBUTED', 'DUPLICATE', 'ENGINE', 'PARTITION', 'PROPERTIES', 'UNIQUE'}")
+		p.Wrong(p.Peek(), "{<EOF>, 'COMMENT', 'DISTRIBUTED', 'DUPLICATE', 'ENGINE', 'PARTITION', 'PROPERTIES', 'UNIQUE'}")
 	}
 }
 
 func (p *parser) keys(s *CreateTable, k meta.KeysType) {
 	if s.Keys != 0 {
-		p.wrong(p.peek(), "one key clause only")
+		p.Wrong(p.Peek(), "one key clause only")
 	}
-	p.expect("KEY")
+	p.Expect("KEY")
 	s.Keys, s.KeyColumns = k, p.names()
 }
 
 // distribution reads what follows DISTRIBUTED.
 func (p *parser) distribution() *Distribution {
 	d := &Distribution{}
-	p.expect("BY")
-	switch p.acceptOne("HASH", "RANDOM") {
+	p.Expect("BY")
+	switch p.AcceptOne("HASH", "RANDOM") {
 	case "HASH":
 		d.Columns = p.names()
 	case "":
-		p.wrong(p.peek(), "{'HASH', 'RANDOM'}")
+		p.Wrong(p.Peek(), "{'HASH', 'RANDOM'}")
 	}
-	if p.accept("BUCKETS") && !p.accept("AUTO") {
-		t := p.peek()
+	if p.Accept("BUCKETS") && !p.Accept("AUTO") {
+		t := p.Peek()
 		if d.Buckets = p.small(); d.Buckets == 0 {
-			p.wrong(t, "a number of buckets greater than zero or AUTO")
+			p.Wrong(t, "a number of buckets greater than zero or AUTO")
 		}
 	}
 	return d
@@ -138,7 +145,7 @@ func (p *parser) distribution() *Distribution {
 
 // columnDef reads one column.
 func (p *parser) columnDef() ColumnDef {
-	c := ColumnDef{Name: p.name()}
+	c := ColumnDef{Name: p.Name()}
 	p.columnType(&c)
 	c.Nullable = !c.namesSet()
 	for p.columnOption(&c) {
@@ -149,44 +156,44 @@ func (p *parser) columnDef() ColumnDef {
 // columnType reads a type and its parameters.
 func (p *parser) columnType(c *ColumnDef) {
 	switch {
-	case p.accept("DOUBLE", "PRECISION"):
+	case p.Accept("DOUBLE", "PRECISION"):
 		c.TypeName = "double"
-	case p.accept("CHARACTER", "VARYING"):
+	case p.Accept("CHARACTER", "VARYING"):
 		c.TypeName = "varchar"
-	case p.accept("SERIAL"):
+	case p.Accept("SERIAL"):
 		c.TypeName, c.Unsigned = "bigint", true
 		c.AutoIncrement, c.Serial = true, true
 	default:
-		p.accept("NATIONAL")
-		c.TypeName = p.name()
+		p.Accept("NATIONAL")
+		c.TypeName = p.Name()
 	}
 	if name := strings.ToLower(c.TypeName); name == "enum" || name == "set" {
-		p.expectSign('(')
-		for more := true; more; more = p.acceptSign(',') {
-			c.Members = append(c.Members, p.str())
+		p.ExpectSign('(')
+		for more := true; more; more = p.AcceptSign(',') {
+			c.Members = append(c.Members, p.Str())
 		}
-		p.expectSign(')')
+		p.ExpectSign(')')
 		return
 	}
-	if p.isSign('<') {
+	if p.IsSign('<') {
 		p.nestedType(c)
 		return
 	}
-	if !p.acceptSign('(') {
+	if !p.AcceptSign('(') {
 		return
 	}
 	// VARCHAR(*) is the longest one.
-	if p.acceptSign('*') {
-		p.expectSign(')')
+	if p.AcceptSign('*') {
+		p.ExpectSign(')')
 		return
 	}
 	for {
 		c.TypeParams = append(c.TypeParams, p.small())
-		if !p.acceptSign(',') {
+		if !p.AcceptSign(',') {
 			break
 		}
 	}
-	p.expectSign(')')
+	p.ExpectSign(')')
 }
 
 // nestedType reads the angle brackets of a type, whose grammar is that of package value.
@@ -200,20 +207,20 @@ func (p *parser) nestedType(c *ColumnDef) {
 	}
 	text := []byte(c.TypeName)
 	for depth, more := 0, true; more; more = depth > 0 {
-		switch t := p.next(); {
+		switch t := p.Next(); {
 		case t.Kind == token.EOF, t.Kind == token.Unterminated:
-			p.wrong(t, "'>'")
-		case t.IsWord(p.lex.Src, "COMMENT") && p.peek().Kind == token.String:
-			if p.next(); !slices.Contains(c.Lost, lostFieldComments) {
+			p.Wrong(t, "'>'")
+		case t.IsWord(p.Src, "COMMENT") && p.Peek().Kind == token.String:
+			if p.Next(); !slices.Contains(c.Lost, lostFieldComments) {
 				c.Lost = append(c.Lost, lostFieldComments)
 			}
 		default:
-			if t.Is(p.lex.Src, '<') {
+			if t.Is(p.Src, '<') {
 				depth++
-			} else if t.Is(p.lex.Src, '>') {
+			} else if t.Is(p.Src, '>') {
 				depth--
 			}
-			text = append(append(text, ' '), p.text(t)...)
+			text = append(append(text, ' '), p.Text(t)...)
 		}
 	}
 	c.Nested = string(text)
@@ -229,45 +236,45 @@ var aggregateWords = []string{
 // columnOption reads one of the clauses of a column; false if none comes next.
 func (p *parser) columnOption(c *ColumnDef) bool {
 	switch {
-	case p.accept("NOT"):
-		p.expect("NULL")
+	case p.Accept("NOT"):
+		p.Expect("NULL")
 		c.Nullable = false
-	case p.accept("NULL"):
+	case p.Accept("NULL"):
 		c.Nullable = true
-	case p.accept("KEY"):
+	case p.Accept("KEY"):
 		c.Key = true
-	case c.namesSet() && p.accept("DEFAULT", strings.ToUpper(c.TypeName)+"_EMPTY"):
+	case c.namesSet() && p.Accept("DEFAULT", strings.ToUpper(c.TypeName)+"_EMPTY"):
 		c.Default = literal(sets.Empty)
-	case p.accept("DEFAULT"):
+	case p.Accept("DEFAULT"):
 		p.columnDefault(c)
-	case p.accept("COMMENT"):
-		c.Comment = p.str()
-	case p.accept("AUTO_INCREMENT"):
-		if c.AutoIncrement = true; p.acceptSign('(') {
+	case p.Accept("COMMENT"):
+		c.Comment = p.Str()
+	case p.Accept("AUTO_INCREMENT"):
+		if c.AutoIncrement = true; p.AcceptSign('(') {
 			c.AutoStart = new(p.integer())
-			p.expectSign(')')
+			p.ExpectSign(')')
 		}
-	case p.accept("ON", "UPDATE"):
-		if t := p.peek(); p.defaultValue().Kind != meta.DefaultCurrentTimestamp {
-			p.wrong(t, "CURRENT_TIMESTAMP")
+	case p.Accept("ON", "UPDATE"):
+		if t := p.Peek(); p.defaultValue().Kind != meta.DefaultCurrentTimestamp {
+			p.Wrong(t, "CURRENT_TIMESTAMP")
 		}
 		c.OnUpdate = true
-	case p.accept("WITH", "LOCAL", "TIME", "ZONE"):
+	case p.Accept("WITH", "LOCAL", "TIME", "ZONE"):
 		c.LocalZone = true
-	case p.accept("UNSIGNED"):
+	case p.Accept("UNSIGNED"):
 		c.Unsigned = true
-	case p.accept("ZEROFILL"):
+	case p.Accept("ZEROFILL"):
 		c.Unsigned, c.Lost = true, append(c.Lost, "ZEROFILL is ignored")
-	case p.acceptOne("SIGNED", "BINARY") != "", p.textOption(&c.Lost), p.columnIndex(c):
-	case p.isWord("GENERATED", "AS"):
+	case p.AcceptOne("SIGNED", "BINARY") != "", p.textOption(&c.Lost), p.columnIndex(c):
+	case p.IsWord("GENERATED", "AS"):
 		p.generated(c)
-	case p.accept("INVISIBLE"):
+	case p.Accept("INVISIBLE"):
 		c.Lost = append(c.Lost, "INVISIBLE is ignored")
-	case p.accept("WITHOUT", "SYSTEM", "VERSIONING"):
-	case p.acceptOne("COLUMN_FORMAT", "STORAGE") != "":
-		p.name()
+	case p.Accept("WITHOUT", "SYSTEM", "VERSIONING"):
+	case p.AcceptOne("COLUMN_FORMAT", "STORAGE") != "":
+		p.Name()
 	default:
-		agg := p.acceptOne(aggregateWords...)
+		agg := p.AcceptOne(aggregateWords...)
 		if agg == "" {
 			return false
 		}
@@ -278,31 +285,31 @@ func (p *parser) columnOption(c *ColumnDef) bool {
 
 // defaultValue reads what follows DEFAULT.
 func (p *parser) defaultValue() *meta.Default {
-	if !p.acceptSign('(') {
+	if !p.AcceptSign('(') {
 		return p.bareDefault()
 	}
 	d := p.bareDefault()
-	p.expectSign(')')
+	p.ExpectSign(')')
 	return d
 }
 
 func (p *parser) bareDefault() *meta.Default {
-	t := p.next()
+	t := p.Next()
 	switch t.Kind {
 	case token.String:
-		return literal(string(token.Unquote(nil, p.text(t), p.lex.NoBackslash)))
+		return literal(string(token.Unquote(nil, p.Text(t), p.NoBackslash)))
 	case token.Integer, token.Number:
-		return literal(string(p.text(t)))
+		return literal(string(p.Text(t)))
 	case token.Punct:
-		if t.Is(p.lex.Src, '[') && p.acceptSign(']') {
+		if t.Is(p.Src, '[') && p.AcceptSign(']') {
 			return literal("[]")
 		}
-		if n := p.peek(); t.Is(p.lex.Src, '-') && (n.Kind == token.Integer || n.Kind == token.Number) {
-			p.next()
-			return literal("-" + string(p.text(n)))
+		if n := p.Peek(); t.Is(p.Src, '-') && (n.Kind == token.Integer || n.Kind == token.Number) {
+			p.Next()
+			return literal("-" + string(p.Text(n)))
 		}
 	case token.Word:
-		switch w := upper(p.text(t)); w {
+		switch w := upper(p.Text(t)); w {
 		case "NULL":
 			return &meta.Default{Kind: meta.DefaultNull}
 		case "TRUE":
@@ -310,12 +317,12 @@ func (p *parser) bareDefault() *meta.Default {
 		case "FALSE":
 			return literal("0")
 		case "_UTF8MB4", "_UTF8MB3", "_UTF8", "_LATIN1", "_ASCII":
-			return literal(p.str())
+			return literal(p.Str())
 		case "B":
-			if p.peek().Kind != token.String {
+			if p.Peek().Kind != token.String {
 				break
 			}
-			if n, err := strconv.ParseUint(p.str(), 2, 64); err == nil {
+			if n, err := strconv.ParseUint(p.Str(), 2, 64); err == nil {
 				return literal(strconv.FormatUint(n, 10))
 			}
 		case "CURRENT_TIMESTAMP", "NOW", "LOCALTIME", "LOCALTIMESTAMP":
@@ -327,7 +334,7 @@ func (p *parser) bareDefault() *meta.Default {
 			p.unsupported("DEFAULT " + w)
 		}
 	}
-	p.wrong(t, "{'CURRENT_DATE', 'CURRENT_TIMESTAMP', 'NULL', number, string}")
+	p.Wrong(t, "{'CURRENT_DATE', 'CURRENT_TIMESTAMP', 'NULL', number, string}")
 	return nil
 }
 
@@ -337,17 +344,17 @@ func literal(text string) *meta.Default {
 
 // optionalScale reads (p), () or nothing.
 func (p *parser) optionalScale() uint8 {
-	if !p.acceptSign('(') {
+	if !p.AcceptSign('(') {
 		return 0
 	}
-	if p.acceptSign(')') {
+	if p.AcceptSign(')') {
 		return 0
 	}
-	t := p.peek()
+	t := p.Peek()
 	n := p.small()
 	if n > 6 {
-		p.wrong(t, "a precision from 0 to "+strconv.Itoa(6))
+		p.Wrong(t, "a precision from 0 to "+strconv.Itoa(6))
 	}
-	p.expectSign(')')
+	p.ExpectSign(')')
 	return uint8(n)
 }

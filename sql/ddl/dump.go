@@ -33,21 +33,21 @@ func (p *parser) lack(lost *[]string, what, instead string) {
 
 // program reads the creation of a stored program or of a sequence, and is nil for anything else.
 func (p *parser) program() Statement {
-	kind, end := token.Program(p.lex.Src, p.lex.NoBackslash)
+	kind, end := token.Program(p.Src, p.NoBackslash)
 	if kind == "" {
 		return nil
 	}
-	p.lex.Pos = end
-	p.accept("IF", "NOT", "EXISTS")
+	p.Pos = end
+	p.Accept("IF", "NOT", "EXISTS")
 	what := strings.ToLower(kind) + " '" + p.table().Table + "'"
 	if kind == "TRIGGER" {
-		for !p.atEnd() && !p.accept("ON") {
-			p.next()
+		for !p.atEnd() && !p.Accept("ON") {
+			p.Next()
 		}
 		what += " of table '" + p.table().Table + "'"
 	}
 	if !p.dump || !p.skipBody() {
-		p.fail(doriserr.New(doriserr.Unsupported, "CREATE %s is not supported: %s cannot be kept", kind, what))
+		p.Fail(doriserr.New(doriserr.Unsupported, "CREATE %s is not supported: %s cannot be kept", kind, what))
 	}
 	return &LeftOut{Warning: what + " is left out: CREATE " + kind + " is not supported"}
 }
@@ -56,14 +56,14 @@ func (p *parser) program() Statement {
 // that has semicolons ends with END, and perhaps a word.
 func (p *parser) skipBody() bool {
 	semicolons, inner, sinceEnd := false, false, 2
-	for t := p.next(); t.Kind != token.EOF; t = p.next() {
-		if t.Is(p.lex.Src, ';') {
+	for t := p.Next(); t.Kind != token.EOF; t = p.Next() {
+		if t.Is(p.Src, ';') {
 			semicolons = true
 			continue
 		}
 		inner = semicolons
 		sinceEnd++
-		if t.IsWord(p.lex.Src, "END") {
+		if t.IsWord(p.Src, "END") {
 			sinceEnd = 0
 		}
 	}
@@ -74,14 +74,14 @@ func (p *parser) skipBody() bool {
 func (p *parser) aroundPrograms() Statement {
 	ahead := *p
 	switch {
-	case ahead.accept("DROP") && ahead.acceptOne(token.Programs...) != "" && ahead.accept("IF", "EXISTS"):
+	case ahead.Accept("DROP") && ahead.AcceptOne(token.Programs...) != "" && ahead.Accept("IF", "EXISTS"):
 		ahead.table()
-	case p.accept("DO", "SETVAL"):
+	case p.Accept("DO", "SETVAL"):
 		ahead = *p
 		ahead.skipParens()
-	case p.isWord("ALTER") && ahead.accept("ALTER", "DATABASE"):
+	case p.IsWord("ALTER") && ahead.Accept("ALTER", "DATABASE"):
 		ahead.database()
-		if ahead.isWord("SET") {
+		if ahead.IsWord("SET") {
 			return nil
 		}
 		ahead.databaseCharset()
@@ -92,17 +92,7 @@ func (p *parser) aroundPrograms() Statement {
 	return &LeftOut{}
 }
 
-// inTable makes the errors of a dump's CREATE TABLE name its table. It must be deferred.
-func (p *parser) inTable(s *CreateTable) {
-	switch e := recover().(type) {
-	case nil:
-	case syntaxPanic:
-		p.fail(s.named(e.err))
-	default:
-		panic(e)
-	}
-}
-
+// named makes an error of a dump's CREATE TABLE name its table.
 func (c *CreateTable) named(err error) error {
 	if !c.Dump {
 		return err
@@ -115,32 +105,32 @@ func (p *parser) generated(c *ColumnDef) {
 	if !p.dump {
 		p.refuseWithAdvice("generated column "+c.Name, "compute it in the header columns of a load, or in a view")
 	}
-	p.accept("GENERATED", "ALWAYS")
-	p.expect("AS")
-	if p.accept("ROW", "START") || p.accept("ROW", "END") { // of a table with SYSTEM VERSIONING
+	p.Accept("GENERATED", "ALWAYS")
+	p.Expect("AS")
+	if p.Accept("ROW", "START") || p.Accept("ROW", "END") { // of a table with SYSTEM VERSIONING
 		c.Generated = true
 		return
 	}
 	text := p.expression()
-	p.acceptOne("VIRTUAL", "STORED", "PERSISTENT")
+	p.AcceptOne("VIRTUAL", "STORED", "PERSISTENT")
 	c.Generated = true
 	c.Lost = append(c.Lost, "a generated column becomes an ordinary one, which is NULL unless the dump has its values: UPDATE can set it to "+text)
 }
 
 // period reads what follows PERIOD FOR.
 func (p *parser) period(s *CreateTable) {
-	p.lack(&s.Lost, "PERIOD FOR "+p.name(), "its columns are ordinary ones")
+	p.lack(&s.Lost, "PERIOD FOR "+p.Name(), "its columns are ordinary ones")
 	p.skipParens()
 }
 
 // autoStart reads the table option AUTO_INCREMENT. A dump's BIGINT UNSIGNED may have counted beyond BIGINT.
 func (p *parser) autoStart(s *CreateTable) {
-	p.acceptSign('=')
-	if n, err := strconv.ParseUint(string(p.text(p.peek())), 10, 64); !p.dump || err != nil || n <= math.MaxInt64 {
+	p.AcceptSign('=')
+	if n, err := strconv.ParseUint(string(p.Text(p.Peek())), 10, 64); !p.dump || err != nil || n <= math.MaxInt64 {
 		s.AutoStart = p.integer()
 		return
 	}
-	p.next()
+	p.Next()
 	for i := range s.Columns {
 		if c := &s.Columns[i]; c.AutoIncrement {
 			c.AutoIncrement, c.Lost = false, append(c.Lost, "AUTO_INCREMENT"+lostDefault)
@@ -150,32 +140,27 @@ func (p *parser) autoStart(s *CreateTable) {
 
 // expression passes over one in parentheses, a call or a single token.
 func (p *parser) expression() string {
-	start := p.peek().Pos
-	if !p.isSign('(') {
-		p.next()
+	start := p.Peek().Pos
+	if !p.IsSign('(') {
+		p.Next()
 	}
-	if p.isSign('(') {
+	if p.IsSign('(') {
 		p.skipParens()
 	}
-	return strings.ToValidUTF8(string(p.lex.Src[start:p.lex.Pos]), "?")
+	return strings.ToValidUTF8(string(p.Src[start:p.Pos]), "?")
 }
 
 // columnDefault reads what follows DEFAULT. That of a dump may be any expression.
 func (p *parser) columnDefault(c *ColumnDef) {
-	start := p.lex.Pos
-	if p.dump {
-		defer func() {
-			switch e := recover().(type) {
-			case nil:
-			case syntaxPanic:
-				p.lex.Pos = start
-				c.Lost = append(c.Lost, "DEFAULT "+p.expression()+lostDefault)
-			default:
-				panic(e)
-			}
-		}()
+	start := p.Pos
+	switch err := token.Try(func() { c.Default = p.defaultValue() }); {
+	case err == nil:
+	case p.dump:
+		p.Pos = start
+		c.Lost = append(c.Lost, "DEFAULT "+p.expression()+lostDefault)
+	default:
+		p.Fail(err)
 	}
-	c.Default = p.defaultValue()
 }
 
 const lostDefault = " is left out: an INSERT has to give the value"
@@ -206,24 +191,24 @@ func (b *builder) mysqlDefault(c *meta.Column) {
 // foreignPartitions passes over a dump's PARTITION BY, unless it means the same here.
 func (p *parser) foreignPartitions(s *CreateTable) bool {
 	ahead := *p
-	if !p.dump || !s.isMySQL() || !ahead.accept("PARTITION", "BY") {
+	if !p.dump || !s.isMySQL() || !ahead.Accept("PARTITION", "BY") {
 		return false
 	}
-	kind := ahead.acceptOne("RANGE", "LIST")
-	ahead.accept("COLUMNS")
-	plain := kind != "" && ahead.acceptSign('(')
-	for more := plain; more; more = ahead.acceptSign(',') {
-		ahead.next()
+	kind := ahead.AcceptOne("RANGE", "LIST")
+	ahead.Accept("COLUMNS")
+	plain := kind != "" && ahead.AcceptSign('(')
+	for more := plain; more; more = ahead.AcceptSign(',') {
+		ahead.Next()
 	}
-	plain = plain && ahead.acceptSign(')')
-	for ; !ahead.atEnd(); ahead.next() {
+	plain = plain && ahead.AcceptSign(')')
+	for ; !ahead.atEnd(); ahead.Next() {
 		switch {
-		case ahead.isWord("DISTRIBUTED"): // a dump of dorisgo
+		case ahead.IsWord("DISTRIBUTED"): // a dump of dorisgo
 			return false
-		case ahead.accept("PARTITION"):
-			plain = plain && plainName(strings.Trim(string(ahead.text(ahead.peek())), "`"), maxTableName)
-		case kind == "LIST" && ahead.peek().Kind == token.String, // which MySQL compares by its collation
-			ahead.isWord("SUBPARTITION", "DEFAULT", "COMMENT", "TABLESPACE", "DIRECTORY"):
+		case ahead.Accept("PARTITION"):
+			plain = plain && plainName(strings.Trim(string(ahead.Text(ahead.Peek())), "`"), maxTableName)
+		case kind == "LIST" && ahead.Peek().Kind == token.String, // which MySQL compares by its collation
+			ahead.IsWord("SUBPARTITION", "DEFAULT", "COMMENT", "TABLESPACE", "DIRECTORY"):
 			plain = false
 		}
 	}

@@ -30,9 +30,9 @@ var orders = map[syntax.Op][]int{
 var negations = map[syntax.Op]syntax.Op{syntax.NotIn: syntax.In, syntax.NotLike: syntax.Like, syntax.IsNotNull: syntax.IsNull}
 
 func (p *parser) filter() *Filter {
-	cond, err := syntax.ReadExpr(&p.lex)
+	cond, err := syntax.ReadExpr(&p.Lexer)
 	if err != nil {
-		p.fail(err)
+		p.Fail(err)
 	}
 	return p.filterOf(cond)
 }
@@ -58,7 +58,7 @@ func (p *parser) filterOf(cond syntax.Expr) *Filter {
 			return p.comparison(e.Left, e.Op, e.Right)
 		}
 	}
-	p.wrong(tokenOf(cond), "a comparison of a column with a literal")
+	p.Wrong(tokenOf(cond), "a comparison of a column with a literal")
 	return nil
 }
 
@@ -71,7 +71,7 @@ func (p *parser) comparison(column syntax.Expr, op syntax.Op, operands ...syntax
 		f.Column = c.Name
 	} else if t := (&token.Lexer{Src: []byte(f.Column)}).Next(); t.Kind != token.Word || t.End < len(f.Column) {
 		// A single word is a name whatever else it may mean: SHOW COLUMNS has Null and Default.
-		p.wrong(tokenOf(column), "identifier")
+		p.Wrong(tokenOf(column), "identifier")
 	}
 	for _, e := range operands {
 		f.Values = append(f.Values, p.operand(e))
@@ -92,7 +92,7 @@ func (p *parser) operand(e syntax.Expr) string {
 	case l.Kind == syntax.Bool && sign == "":
 		return l.Text
 	}
-	p.wrong(tokenOf(e), "literal")
+	p.Wrong(tokenOf(e), "literal")
 	return ""
 }
 

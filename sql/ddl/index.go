@@ -38,20 +38,20 @@ const maxIndexes = 1024
 // INDEX date (day) from index char(3).
 func (p *parser) atIndex() bool {
 	ahead := *p
-	if ahead.accept("CONSTRAINT") && !ahead.isWord(constraintWords...) {
-		ahead.next()
+	if ahead.Accept("CONSTRAINT") && !ahead.IsWord(constraintWords...) {
+		ahead.Next()
 	}
-	if ahead.accept("CHECK") {
-		return ahead.isSign('(')
+	if ahead.Accept("CHECK") {
+		return ahead.IsSign('(')
 	}
 	if ahead.indexKind() == "" {
 		return false
 	}
-	ahead.accept("IF", "NOT", "EXISTS")
-	if !ahead.isSign('(') && !ahead.isWord("USING") {
-		ahead.next()
+	ahead.Accept("IF", "NOT", "EXISTS")
+	if !ahead.IsSign('(') && !ahead.IsWord("USING") {
+		ahead.Next()
 	}
-	return ahead.isWord("USING") || ahead.acceptSign('(') && !ahead.isSign('*') && ahead.peek().Kind != token.Integer && ahead.peek().Kind != token.String
+	return ahead.IsWord("USING") || ahead.AcceptSign('(') && !ahead.IsSign('*') && ahead.Peek().Kind != token.Integer && ahead.Peek().Kind != token.String
 }
 
 var constraintWords = []string{"PRIMARY", "UNIQUE", "FOREIGN", "CHECK"}
@@ -59,21 +59,21 @@ var constraintWords = []string{"PRIMARY", "UNIQUE", "FOREIGN", "CHECK"}
 // indexKind reads the words that start an index.
 func (p *parser) indexKind() meta.IndexKind {
 	switch {
-	case p.accept("PRIMARY", "KEY"):
+	case p.Accept("PRIMARY", "KEY"):
 		return meta.PrimaryKey
-	case p.accept("FOREIGN", "KEY"):
+	case p.Accept("FOREIGN", "KEY"):
 		return meta.ForeignKey
-	case p.accept("KEY"):
+	case p.Accept("KEY"):
 		return meta.PlainIndex
-	case p.accept("SPATIAL", "KEY"), p.accept("SPATIAL", "INDEX"), p.accept("VECTOR", "KEY"):
+	case p.Accept("SPATIAL", "KEY"), p.Accept("SPATIAL", "INDEX"), p.Accept("VECTOR", "KEY"):
 		return meta.PlainIndex
-	case p.accept("INDEX"):
+	case p.Accept("INDEX"):
 		return meta.SearchIndex
-	case p.accept("UNIQUE"):
-		p.acceptOne("KEY", "INDEX")
+	case p.Accept("UNIQUE"):
+		p.AcceptOne("KEY", "INDEX")
 		return meta.UniqueIndex
-	case p.accept("FULLTEXT"):
-		p.acceptOne("KEY", "INDEX")
+	case p.Accept("FULLTEXT"):
+		p.AcceptOne("KEY", "INDEX")
 		return meta.FulltextIndex
 	}
 	return ""
@@ -81,13 +81,13 @@ func (p *parser) indexKind() meta.IndexKind {
 
 // index reads what atIndex found.
 func (p *parser) index() (d IndexDef) {
-	if p.accept("CONSTRAINT") && !p.isWord(constraintWords...) {
-		d.Name = p.name()
+	if p.Accept("CONSTRAINT") && !p.IsWord(constraintWords...) {
+		d.Name = p.Name()
 	}
-	if p.accept("CHECK") {
-		start := p.peek().Pos
+	if p.Accept("CHECK") {
+		start := p.Peek().Pos
 		p.skipParens()
-		d.Kind, d.Detail = meta.Check, string(p.lex.Src[start:p.lex.Pos])
+		d.Kind, d.Detail = meta.Check, string(p.Src[start:p.Pos])
 		p.enforcement(&d)
 		return d
 	}
@@ -100,7 +100,7 @@ func (p *parser) index() (d IndexDef) {
 func (p *parser) createIndex() Statement {
 	var d IndexDef
 	p.indexHead(&d)
-	p.expect("ON")
+	p.Expect("ON")
 	name := p.table()
 	p.indexBody(&d)
 	for p.alterHint() {
@@ -110,21 +110,21 @@ func (p *parser) createIndex() Statement {
 
 func (p *parser) indexHead(d *IndexDef) {
 	d.Kind = p.indexKind()
-	d.IfNotExists = p.accept("IF", "NOT", "EXISTS")
-	if !p.isSign('(') && !p.isWord("USING") {
-		d.Name = cmp.Or(d.Name, p.name())
+	d.IfNotExists = p.Accept("IF", "NOT", "EXISTS")
+	if !p.IsSign('(') && !p.IsWord("USING") {
+		d.Name = cmp.Or(d.Name, p.Name())
 	}
 	p.indexType(d)
 }
 
 func (p *parser) indexType(d *IndexDef) bool {
 	switch {
-	case !p.accept("USING"):
+	case !p.Accept("USING"):
 		return false
-	case p.acceptOne("BTREE", "HASH") == "":
-		if d.Using = p.acceptOne("INVERTED", "BITMAP", "NGRAM_BF"); d.Using == "" {
+	case p.AcceptOne("BTREE", "HASH") == "":
+		if d.Using = p.AcceptOne("INVERTED", "BITMAP", "NGRAM_BF"); d.Using == "" {
 			p.refuseFeature()
-			p.wrong(p.peek(), "{'BITMAP', 'INVERTED', 'NGRAM_BF'}")
+			p.Wrong(p.Peek(), "{'BITMAP', 'INVERTED', 'NGRAM_BF'}")
 		}
 	case d.Kind == meta.SearchIndex:
 		d.Kind = meta.PlainIndex
@@ -134,39 +134,39 @@ func (p *parser) indexType(d *IndexDef) bool {
 
 // indexBody reads an index from its columns on.
 func (p *parser) indexBody(d *IndexDef) {
-	p.expectSign('(')
-	for more := true; more; more = p.acceptSign(',') {
-		if p.isSign('(') {
+	p.ExpectSign('(')
+	for more := true; more; more = p.AcceptSign(',') {
+		if p.IsSign('(') {
 			p.lack(&d.Lost, "an index on an expression", "it is left out")
 		} else {
-			d.Columns = append(d.Columns, p.name())
+			d.Columns = append(d.Columns, p.Name())
 		}
-		if p.isSign('(') {
+		if p.IsSign('(') {
 			if d.Prefix = true; d.Kind == meta.PrimaryKey && !p.dump {
 				p.unsupported("a PRIMARY KEY on the prefix of a column")
 			}
 			p.skipParens()
 		}
-		if p.accept("WITHOUT", "OVERLAPS") {
+		if p.Accept("WITHOUT", "OVERLAPS") {
 			p.lack(&d.Lost, "a key WITHOUT OVERLAPS", "it is left out")
 		}
-		p.acceptOne("ASC", "DESC")
+		p.AcceptOne("ASC", "DESC")
 	}
-	p.expectSign(')')
+	p.ExpectSign(')')
 	if d.Kind == meta.ForeignKey {
 		d.References = p.reference()
 	}
 	for {
 		switch {
-		case p.indexType(d), p.acceptOne("VISIBLE", "INVISIBLE", "IGNORED") != "":
-		case p.accept("KEY_BLOCK_SIZE"):
-			p.acceptSign('=')
+		case p.indexType(d), p.AcceptOne("VISIBLE", "INVISIBLE", "IGNORED") != "":
+		case p.Accept("KEY_BLOCK_SIZE"):
+			p.AcceptSign('=')
 			p.integer()
-		case p.accept("PROPERTIES"):
+		case p.Accept("PROPERTIES"):
 			d.Properties = p.properties()
-		case p.accept("COMMENT"):
+		case p.Accept("COMMENT"):
 			d.Waived = p.nameOrString() == notEnforced || d.Waived
-		case p.accept("WITH", "PARSER"):
+		case p.Accept("WITH", "PARSER"):
 			p.nameOrString()
 		default:
 			p.enforcement(d)
@@ -176,16 +176,16 @@ func (p *parser) indexBody(d *IndexDef) {
 }
 
 func (p *parser) reference() *meta.Reference {
-	p.expect("REFERENCES")
+	p.Expect("REFERENCES")
 	name := p.table()
 	r := &meta.Reference{DB: name.DB, Table: name.Table, Columns: p.names()}
 	for {
 		switch {
-		case p.accept("MATCH"):
-			p.name()
-		case p.accept("ON", "DELETE"):
+		case p.Accept("MATCH"):
+			p.Name()
+		case p.Accept("ON", "DELETE"):
 			r.OnDelete = p.referenceAction()
-		case p.accept("ON", "UPDATE"):
+		case p.Accept("ON", "UPDATE"):
 			r.OnUpdate = p.referenceAction()
 		default:
 			return r
@@ -195,11 +195,11 @@ func (p *parser) reference() *meta.Reference {
 
 func (p *parser) referenceAction() string {
 	for _, action := range []string{"CASCADE", "RESTRICT", "NO ACTION", "SET NULL", "SET DEFAULT"} {
-		if p.accept(strings.Fields(action)...) {
+		if p.Accept(strings.Fields(action)...) {
 			return action
 		}
 	}
-	p.wrong(p.peek(), "{'CASCADE', 'NO', 'RESTRICT', 'SET'}")
+	p.Wrong(p.Peek(), "{'CASCADE', 'NO', 'RESTRICT', 'SET'}")
 	return ""
 }
 
@@ -207,12 +207,12 @@ func (p *parser) referenceAction() string {
 func (p *parser) columnIndex(c *ColumnDef) bool {
 	d := IndexDef{Index: meta.Index{Columns: []string{c.Name}}}
 	switch {
-	case p.isWord("CONSTRAINT", "CHECK") && p.atIndex():
+	case p.IsWord("CONSTRAINT", "CHECK") && p.atIndex():
 		d = p.index()
-	case p.isWord("REFERENCES"):
+	case p.IsWord("REFERENCES"):
 		d.Kind, d.References = meta.ForeignKey, p.reference()
 		p.enforcement(&d)
-	case p.isWord("PRIMARY", "UNIQUE"):
+	case p.IsWord("PRIMARY", "UNIQUE"):
 		d.Kind = p.indexKind()
 		p.enforcement(&d)
 	}

@@ -48,12 +48,12 @@ var missingStatements = []struct{ words, instead string }{
 
 // refuseWithAdvice refuses a feature, and says what to use instead.
 func (p *parser) refuseWithAdvice(feature, instead string) {
-	p.fail(doriserr.New(doriserr.Unsupported, "%s is not supported: %s", feature, instead))
+	p.Fail(doriserr.New(doriserr.Unsupported, "%s is not supported: %s", feature, instead))
 }
 
 func (p *parser) refuseStatement() {
 	for _, s := range missingStatements {
-		if p.accept(strings.Fields(s.words)...) {
+		if p.Accept(strings.Fields(s.words)...) {
 			p.refuseWithAdvice("statement "+s.words, s.instead)
 		}
 	}
@@ -63,7 +63,7 @@ func (p *parser) refuseStatement() {
 func (p *parser) refuseFeature() {
 	for _, s := range substitutes {
 		for _, object := range s.objects {
-			if p.accept(strings.Fields(object)...) {
+			if p.Accept(strings.Fields(object)...) {
 				p.refuseWithAdvice(cmp.Or(s.feature, object), s.instead)
 			}
 		}

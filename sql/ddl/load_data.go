@@ -24,26 +24,26 @@ var loadProperties = []string{"enclose", "escape", "exec_mem_limit", "max_filter
 
 // loadData reads what follows LOAD.
 func (p *parser) loadData() Statement {
-	if !p.accept("DATA") {
+	if !p.Accept("DATA") {
 		p.refuse("LOAD", "DATA")
 	}
-	if p.isWord("INFILE") {
-		p.fail(doriserr.New(doriserr.Unsupported, "LOAD DATA from a file on the server is not supported: use LOAD DATA LOCAL INFILE"))
+	if p.IsWord("INFILE") {
+		p.Fail(doriserr.New(doriserr.Unsupported, "LOAD DATA from a file on the server is not supported: use LOAD DATA LOCAL INFILE"))
 	}
-	p.expect("LOCAL", "INFILE")
-	s := &LoadData{File: p.str(), Settings: map[string]string{}}
-	s.Replace = p.accept("REPLACE")
-	if p.isWord("IGNORE") {
+	p.Expect("LOCAL", "INFILE")
+	s := &LoadData{File: p.Str(), Settings: map[string]string{}}
+	s.Replace = p.Accept("REPLACE")
+	if p.IsWord("IGNORE") {
 		p.unsupported("LOAD DATA with IGNORE")
 	}
-	p.expect("INTO", "TABLE")
+	p.Expect("INTO", "TABLE")
 	s.Name = p.table()
-	if p.acceptOne("PARTITION", "PARTITIONS") != "" {
+	if p.AcceptOne("PARTITION", "PARTITIONS") != "" {
 		s.Settings["partitions"] = strings.Join(p.names(), ",")
-	} else if p.accept("TEMPORARY", "PARTITION") || p.accept("TEMPORARY", "PARTITIONS") {
+	} else if p.Accept("TEMPORARY", "PARTITION") || p.Accept("TEMPORARY", "PARTITIONS") {
 		s.Settings["temporary_partitions"] = strings.Join(p.names(), ",")
 	}
-	if p.accept("CHARACTER", "SET") {
+	if p.Accept("CHARACTER", "SET") {
 		if name := p.nameOrString(); !strings.HasPrefix(strings.ToLower(name), "utf8") {
 			p.unsupported("LOAD DATA in CHARACTER SET " + name)
 		}
@@ -55,7 +55,7 @@ func (p *parser) loadData() Statement {
 	for _, prop := range p.optionalProperties() {
 		key := strings.ToLower(prop.Key)
 		if !slices.Contains(loadProperties, key) {
-			p.fail(doriserr.New(doriserr.BadProperty, "unknown property %s: LOAD DATA takes %s", prop.Key, strings.Join(loadProperties, ", ")))
+			p.Fail(doriserr.New(doriserr.BadProperty, "unknown property %s: LOAD DATA takes %s", prop.Key, strings.Join(loadProperties, ", ")))
 		}
 		s.Settings[key] = prop.Value
 	}
@@ -64,33 +64,33 @@ func (p *parser) loadData() Statement {
 
 // fileFormat reads the clauses FIELDS, LINES and IGNORE.
 func (p *parser) fileFormat(settings map[string]string) {
-	for more := p.acceptOne("FIELDS", "COLUMNS") != ""; more; more = p.isWord("TERMINATED", "OPTIONALLY", "ENCLOSED", "ESCAPED") {
+	for more := p.AcceptOne("FIELDS", "COLUMNS") != ""; more; more = p.IsWord("TERMINATED", "OPTIONALLY", "ENCLOSED", "ESCAPED") {
 		switch {
-		case p.accept("OPTIONALLY", "ENCLOSED", "BY"), p.accept("ENCLOSED", "BY"):
-			settings["enclose"] = p.str()
-		case p.accept("ESCAPED", "BY"):
-			settings["escape"] = p.str()
+		case p.Accept("OPTIONALLY", "ENCLOSED", "BY"), p.Accept("ENCLOSED", "BY"):
+			settings["enclose"] = p.Str()
+		case p.Accept("ESCAPED", "BY"):
+			settings["escape"] = p.Str()
 		default:
 			settings["column_separator"] = p.terminator()
 		}
 	}
-	if p.accept("LINES") {
-		if p.isWord("STARTING") {
+	if p.Accept("LINES") {
+		if p.IsWord("STARTING") {
 			p.unsupported("LINES STARTING BY")
 		}
 		settings["line_delimiter"] = p.terminator()
 	}
-	if p.accept("IGNORE") {
+	if p.Accept("IGNORE") {
 		settings["skip_lines"] = strconv.FormatInt(p.integer(), 10)
-		if !p.accept("ROWS") {
-			p.expect("LINES")
+		if !p.Accept("ROWS") {
+			p.Expect("LINES")
 		}
 	}
 }
 
 func (p *parser) terminator() string {
-	p.expect("TERMINATED", "BY")
-	text := p.str()
+	p.Expect("TERMINATED", "BY")
+	text := p.Str()
 	if text == "" {
 		p.unsupported("TERMINATED BY ''")
 	}
@@ -100,41 +100,41 @@ func (p *parser) terminator() string {
 // loadFields reads the names of a file's fields. A variable such as @x is a field that
 // no column takes.
 func (p *parser) loadFields() (fields []string) {
-	if !p.acceptSign('(') {
+	if !p.AcceptSign('(') {
 		return nil
 	}
-	for more := true; more; more = p.acceptSign(',') {
-		if p.peek().Kind != token.UserVar {
-			fields = append(fields, string(token.AppendName(nil, p.name())))
+	for more := true; more; more = p.AcceptSign(',') {
+		if p.Peek().Kind != token.UserVar {
+			fields = append(fields, string(token.AppendName(nil, p.Name())))
 			continue
 		}
-		name := p.variablesAsFields(p.text(p.next()))
+		name := p.variablesAsFields(p.Text(p.Next()))
 		if i := slices.Index(fields, name); i >= 0 { // as in (@skip, a, @skip): the last one counts
 			fields[i] = "`@ " + strconv.Itoa(i) + "`"
 		}
 		fields = append(fields, name)
 	}
-	p.expectSign(')')
+	p.ExpectSign(')')
 	return fields
 }
 
 // loadAssignments reads SET a = expr, ..., which Doris has in parentheses and MySQL without.
 func (p *parser) loadAssignments() (list []string) {
-	if !p.accept("SET") {
+	if !p.Accept("SET") {
 		return nil
 	}
-	enclosed := p.acceptSign('(')
-	for more := true; more; more = p.acceptSign(',') {
-		name := token.AppendName(nil, p.name())
-		p.expectSign('=')
-		expr := p.lex.Expression("PROPERTIES")
+	enclosed := p.AcceptSign('(')
+	for more := true; more; more = p.AcceptSign(',') {
+		name := token.AppendName(nil, p.Name())
+		p.ExpectSign('=')
+		expr := p.Expression("PROPERTIES")
 		if len(expr) == 0 {
-			p.wrong(p.peek(), "expression")
+			p.Wrong(p.Peek(), "expression")
 		}
 		list = append(list, string(name)+" = "+p.variablesAsFields(expr))
 	}
 	if enclosed {
-		p.expectSign(')')
+		p.ExpectSign(')')
 	}
 	return list
 }
@@ -143,7 +143,7 @@ func (p *parser) loadAssignments() (list []string) {
 // comments are gone, and strings do not depend on the SQL mode.
 func (p *parser) variablesAsFields(expr []byte) string {
 	var out []byte
-	l := token.Lexer{Src: expr, NoBackslash: p.lex.NoBackslash}
+	l := token.Lexer{Src: expr, NoBackslash: p.NoBackslash}
 	for t, end := l.Next(), 0; t.Kind != token.EOF; t, end = l.Next(), t.End {
 		if t.Pos > end {
 			out = append(out, ' ')

@@ -18,13 +18,13 @@ type RefreshView struct{ Name TableName }
 func (p *parser) materializedView() Statement {
 	s := &PutView{Dump: p.dump}
 	p.viewHead(s, meta.CreateView)
-	for !p.isWord("PROPERTIES", "AS", "SELECT") {
+	for !p.IsWord("PROPERTIES", "AS", "SELECT") {
 		s.Lost = append(s.Lost, p.asyncClause()+" has no effect: the view is always current, and is stored with its table")
 		s.asyncName = s.Name
 		s.Comment = cmp.Or(p.optionalComment(), s.Comment)
 	}
 	properties := p.optionalProperties()
-	p.accept("AS")
+	p.Accept("AS")
 	s.Query = p.viewQuery(s)
 	properties = append(properties, p.optionalProperties()...) // Doris' synchronous views have them last
 	for _, property := range p.dropTuning(prop.OnView, properties, &s.Lost) {
@@ -38,7 +38,7 @@ func (p *parser) materializedView() Statement {
 		return ordinary
 	}
 	if err != nil {
-		p.fail(err)
+		p.Fail(err)
 	}
 	s.Name, s.On = p.viewBeside(s.Name, from.DB), from.Name
 	return s
@@ -65,16 +65,16 @@ func (s *PutView) AsOrdinary(refusal error) *PutView {
 // asyncClause passes over a clause of Doris' asynchronous views, and returns its name.
 func (p *parser) asyncClause() string {
 	starts := []string{"BUILD", "REFRESH", "DUPLICATE", "KEY", "PARTITION", "DISTRIBUTED"}
-	name := p.acceptOne(starts...)
+	name := p.AcceptOne(starts...)
 	if name == "" {
-		p.wrong(p.peek(), "'AS'")
+		p.Wrong(p.Peek(), "'AS'")
 	}
-	p.accept("KEY")
-	for !p.atEnd() && !p.isWord(starts...) && !p.isWord("COMMENT", "PROPERTIES", "AS", "SELECT") {
-		if p.isSign('(') {
+	p.Accept("KEY")
+	for !p.atEnd() && !p.IsWord(starts...) && !p.IsWord("COMMENT", "PROPERTIES", "AS", "SELECT") {
+		if p.IsSign('(') {
 			p.skipParens()
 		} else {
-			p.next()
+			p.Next()
 		}
 	}
 	return "the clause " + name
@@ -87,14 +87,14 @@ func (p *parser) materializedProperty(s *PutView, property Property) {
 	case "time_zone":
 		s.Zone = property.Value
 	default:
-		p.fail(analysis("Unknown property of a materialized view: %s", token.Shown([]byte(property.Key))))
+		p.Fail(analysis("Unknown property of a materialized view: %s", token.Shown([]byte(property.Key))))
 	}
 }
 
 // viewOn reads the name of a materialized view, and that of its table if ON follows.
 func (p *parser) viewOn() (view TableName, table string) {
 	view = p.table()
-	if !p.accept("ON") {
+	if !p.Accept("ON") {
 		return view, ""
 	}
 	on := p.table()
@@ -104,19 +104,19 @@ func (p *parser) viewOn() (view TableName, table string) {
 // viewBeside puts a view into the database of its table, if the statement names that.
 func (p *parser) viewBeside(view TableName, db string) TableName {
 	if db != "" && view.DB != "" && db != view.DB {
-		p.fail(errOtherDatabase)
+		p.Fail(errOtherDatabase)
 	}
 	return TableName{DB: cmp.Or(db, view.DB), Table: view.Table}
 }
 
 // refresh reads what follows REFRESH.
 func (p *parser) refresh() Statement {
-	if !p.accept("MATERIALIZED", "VIEW") {
+	if !p.Accept("MATERIALIZED", "VIEW") {
 		p.refuseFeature()
 		p.unsupported("statement REFRESH")
 	}
 	s := &RefreshView{Name: p.table()}
-	if p.acceptOne("COMPLETE", "AUTO") == "" {
+	if p.AcceptOne("COMPLETE", "AUTO") == "" {
 		p.partitionNames()
 	}
 	return s

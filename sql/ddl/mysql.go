@@ -18,11 +18,11 @@ var tuningOptions = []string{
 
 // textOption reads CHARACTER SET or COLLATE, and adds to lost what is not kept of it.
 func (p *parser) textOption(lost *[]string) bool {
-	collate := p.accept("COLLATE")
-	if !collate && !p.accept("CHARACTER", "SET") && !p.accept("CHARSET") {
+	collate := p.Accept("COLLATE")
+	if !collate && !p.Accept("CHARACTER", "SET") && !p.Accept("CHARSET") {
 		return false
 	}
-	p.acceptSign('=')
+	p.AcceptSign('=')
 	switch name := strings.ToLower(p.nameOrString()); {
 	case collate && name != "binary" && !strings.HasSuffix(name, "_bin"):
 		*lost = append(*lost, "COLLATE "+name+" is ignored: texts are compared byte by byte")
@@ -35,13 +35,13 @@ func (p *parser) textOption(lost *[]string) bool {
 // ignoredOption reads a table option that has no effect, and adds a warning to lost.
 func (p *parser) ignoredOption(lost *[]string) bool {
 	// MariaDB has some of them in back quotes.
-	if name := strings.ToUpper(strings.Trim(string(p.text(p.peek())), "`")); slices.Contains(tuningOptions, name) {
-		p.next()
-		p.acceptSign('=')
+	if name := strings.ToUpper(strings.Trim(string(p.Text(p.Peek())), "`")); slices.Contains(tuningOptions, name) {
+		p.Next()
+		p.AcceptSign('=')
 		*lost = append(*lost, "table option "+name+"="+p.propertyValue()+" is ignored")
 		return true
 	}
-	p.accept("DEFAULT")
+	p.Accept("DEFAULT")
 	return p.textOption(lost)
 }
 

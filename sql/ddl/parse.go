@@ -33,24 +33,18 @@ type Settings struct {
 
 // ParseIn is Parse in a session.
 func ParseIn(sql string, in Settings) (s Statement, err error) {
-	p := &parser{lex: token.Lexer{Src: []byte(sql), NoBackslash: in.NoBackslash}, dump: in.Dump, session: in}
-	if c := token.Classify(p.lex.Src); c != token.Command && c != token.Empty {
+	p := &parser{Src: []byte(sql), NoBackslash: in.NoBackslash, dump: in.Dump, session: in}
+	if c := token.Classify(p.Src); c != token.Command && c != token.Empty {
 		return nil, ErrOtherStatement
 	}
-	defer func() {
-		switch e := recover().(type) {
-		case nil:
-		case syntaxPanic:
-			s, err = nil, e.err
-		default:
-			panic(e)
+	err = token.Try(func() {
+		for p.AcceptSign(';') {
 		}
-	}()
-	for p.acceptSign(';') {
-	}
-	s = p.statement()
-	p.end()
-	return s, nil
+		read := p.statement()
+		p.end()
+		s = read
+	})
+	return s, err
 }
 
 // firstWords maps the first word of a statement to its reader, which is called
@@ -82,7 +76,7 @@ var firstWords = map[string]func(*parser) Statement{
 	"START":     (*parser).start,
 	"COMMIT":    (*parser).commit,
 	"ROLLBACK":  (*parser).rollback,
-	"SAVEPOINT": func(p *parser) Statement { return &Savepoint{Name: p.name()} },
+	"SAVEPOINT": func(p *parser) Statement { return &Savepoint{Name: p.Name()} },
 	"RELEASE":   (*parser).release,
 	"KILL":      (*parser).kill,
 	"LOAD":      (*parser).loadData,
@@ -91,7 +85,7 @@ var firstWords = map[string]func(*parser) Statement{
 	"STOP":      func(p *parser) Statement { return p.setRoutineState("STOP", meta.RoutineStopped) },
 	"LOCK":      (*parser).lock,
 	"UNLOCK":    (*parser).unlock,
-	"SWITCH":    func(p *parser) Statement { p.internal(p.name()); return &Switch{} },
+	"SWITCH":    func(p *parser) Statement { p.internal(p.Name()); return &Switch{} },
 	"DO":        (*parser).do,
 	"SYNC":      func(*parser) Statement { return &Sync{} },
 }
@@ -109,9 +103,9 @@ func (p *parser) statement() Statement {
 		}
 	}
 	p.refuseStatement()
-	t := p.next()
+	t := p.Next()
 	if t.Kind == token.Word {
-		word := upper(p.text(t))
+		word := upper(p.Text(t))
 		if read := firstWords[word]; read != nil {
 			return read(p)
 		}
@@ -122,7 +116,7 @@ func (p *parser) statement() Statement {
 			}
 		}
 	}
-	p.wrong(t, "a statement")
+	p.Wrong(t, "a statement")
 	return nil
 }
 
@@ -146,28 +140,28 @@ func (p *parser) create() Statement {
 		return s
 	}
 	switch {
-	case p.accept("TABLE"):
+	case p.Accept("TABLE"):
 		return p.createTable()
-	case p.isWord("INDEX", "UNIQUE", "FULLTEXT"):
+	case p.IsWord("INDEX", "UNIQUE", "FULLTEXT"):
 		return p.createIndex()
-	case p.accept("OR", "REPLACE"):
+	case p.Accept("OR", "REPLACE"):
 		return p.putView(meta.CreateOrReplaceView)
 	case p.isView():
 		return p.putView(meta.CreateView)
-	case p.accept("MATERIALIZED", "VIEW"):
+	case p.Accept("MATERIALIZED", "VIEW"):
 		return p.materializedView()
-	case p.acceptOne("DATABASE", "SCHEMA") != "":
-		s := &CreateDatabase{IfNotExists: p.accept("IF", "NOT", "EXISTS"), Name: p.database()}
+	case p.AcceptOne("DATABASE", "SCHEMA") != "":
+		s := &CreateDatabase{IfNotExists: p.Accept("IF", "NOT", "EXISTS"), Name: p.database()}
 		p.databaseOptions(s)
 		return s
-	case p.accept("USER"):
+	case p.Accept("USER"):
 		return p.createUser()
-	case p.accept("ROUTINE", "LOAD"):
+	case p.Accept("ROUTINE", "LOAD"):
 		return p.createRoutineLoad()
-	case p.isWord("REPOSITORY", "READ"):
+	case p.IsWord("REPOSITORY", "READ"):
 		return p.createRepository()
-	case p.accept("ROLE"):
-		s := &CreateRole{IfNotExists: p.accept("IF", "NOT", "EXISTS"), Name: p.nameOrString()}
+	case p.Accept("ROLE"):
+		s := &CreateRole{IfNotExists: p.Accept("IF", "NOT", "EXISTS"), Name: p.nameOrString()}
 		p.userOptions()
 		return s
 	}
@@ -178,7 +172,7 @@ func (p *parser) create() Statement {
 // databaseCharset reads [DEFAULT] CHARACTER SET x [DEFAULT] COLLATE y, and returns what is not kept of them.
 func (p *parser) databaseCharset() (lost []string) {
 	for more := true; more; more = p.textOption(&lost) {
-		p.accept("DEFAULT")
+		p.Accept("DEFAULT")
 	}
 	return lost
 }
@@ -189,42 +183,42 @@ func (p *parser) drop() Statement {
 		return s
 	}
 	switch {
-	case p.accept("TABLE"):
-		s := &DropTable{IfExists: p.accept("IF", "EXISTS"), Name: p.table()}
-		for p.acceptSign(',') {
+	case p.Accept("TABLE"):
+		s := &DropTable{IfExists: p.Accept("IF", "EXISTS"), Name: p.table()}
+		for p.AcceptSign(',') {
 			s.More = append(s.More, p.table())
 		}
-		s.Force = p.acceptOne("FORCE", "CASCADE", "RESTRICT") == "FORCE"
+		s.Force = p.AcceptOne("FORCE", "CASCADE", "RESTRICT") == "FORCE"
 		return s
-	case p.accept("INDEX"):
+	case p.Accept("INDEX"):
 		drop := p.dropIndex(false)
-		p.expect("ON")
+		p.Expect("ON")
 		return &AlterTable{Name: p.table(), changes: []change{drop}}
-	case p.acceptOne("DATABASE", "SCHEMA") != "":
-		s := &DropDatabase{IfExists: p.accept("IF", "EXISTS"), Name: p.database()}
-		s.Force = p.accept("FORCE")
+	case p.AcceptOne("DATABASE", "SCHEMA") != "":
+		s := &DropDatabase{IfExists: p.Accept("IF", "EXISTS"), Name: p.database()}
+		s.Force = p.Accept("FORCE")
 		return s
-	case p.accept("CATALOG", "RECYCLE", "BIN"):
+	case p.Accept("CATALOG", "RECYCLE", "BIN"):
 		return p.eraseRecycled()
-	case p.accept("STATS"):
+	case p.Accept("STATS"):
 		return p.statistics()
-	case p.accept("REPOSITORY"):
-		return &DropRepository{Name: p.name()}
-	case p.accept("SNAPSHOT"):
+	case p.Accept("REPOSITORY"):
+		return &DropRepository{Name: p.Name()}
+	case p.Accept("SNAPSHOT"):
 		return p.dropSnapshot()
-	case p.accept("MATERIALIZED", "VIEW"):
-		s := &DropView{IfExists: p.accept("IF", "EXISTS"), Materialized: true}
+	case p.Accept("MATERIALIZED", "VIEW"):
+		s := &DropView{IfExists: p.Accept("IF", "EXISTS"), Materialized: true}
 		s.Name, s.On = p.viewOn()
-		s.Force = p.accept("FORCE")
+		s.Force = p.Accept("FORCE")
 		return s
-	case p.accept("VIEW"):
-		s := &DropView{IfExists: p.accept("IF", "EXISTS"), Name: p.table()}
-		p.acceptOne("CASCADE", "RESTRICT") // MySQL ignores both
+	case p.Accept("VIEW"):
+		s := &DropView{IfExists: p.Accept("IF", "EXISTS"), Name: p.table()}
+		p.AcceptOne("CASCADE", "RESTRICT") // MySQL ignores both
 		return s
-	case p.accept("USER"):
-		return &DropUser{IfExists: p.accept("IF", "EXISTS"), User: p.user()}
-	case p.accept("ROLE"):
-		return &DropRole{IfExists: p.accept("IF", "EXISTS"), Name: p.nameOrString()}
+	case p.Accept("USER"):
+		return &DropUser{IfExists: p.Accept("IF", "EXISTS"), User: p.user()}
+	case p.Accept("ROLE"):
+		return &DropRole{IfExists: p.Accept("IF", "EXISTS"), Name: p.nameOrString()}
 	}
 	p.refuse("DROP", "a DATABASE, TABLE, VIEW, USER or ROLE")
 	return nil
@@ -233,21 +227,21 @@ func (p *parser) drop() Statement {
 // refuse names the object of a statement that exists for others only.
 func (p *parser) refuse(verb, expecting string) {
 	p.refuseFeature()
-	if t := p.peek(); t.Kind == token.Word {
-		words := upper(p.text(p.next()))
-		if verb == "SHOW" && p.peek().Kind == token.Word && !p.isWord("FROM", "IN", "FOR", "ON", "LIKE", "WHERE") { // many forms share their first word
-			words += " " + upper(p.text(p.peek()))
+	if t := p.Peek(); t.Kind == token.Word {
+		words := upper(p.Text(p.Next()))
+		if verb == "SHOW" && p.Peek().Kind == token.Word && !p.IsWord("FROM", "IN", "FOR", "ON", "LIKE", "WHERE") { // many forms share their first word
+			words += " " + upper(p.Text(p.Peek()))
 		}
 		p.unsupported(verb + " " + token.Shown([]byte(words)))
 	}
-	p.wrong(p.peek(), expecting)
+	p.Wrong(p.Peek(), expecting)
 }
 
 func (p *parser) truncate() Statement {
-	p.accept("TABLE")
+	p.Accept("TABLE")
 	s := &TruncateTable{Name: p.table()}
 	s.Partitions = p.partitionNames()
-	s.Force = p.accept("FORCE")
+	s.Force = p.Accept("FORCE")
 	return s
 }
 
@@ -257,19 +251,19 @@ func (p *parser) alter() Statement {
 		return s
 	}
 	switch {
-	case p.accept("TABLE"):
+	case p.Accept("TABLE"):
 		return p.alterTable()
 	case p.isView():
 		return p.putView(meta.AlterView)
-	case p.accept("SYSTEM"):
+	case p.Accept("SYSTEM"):
 		return p.alterSystem()
-	case p.acceptOne("DATABASE", "SCHEMA") != "":
+	case p.AcceptOne("DATABASE", "SCHEMA") != "":
 		return p.alterDatabase()
-	case p.accept("MATERIALIZED", "VIEW"):
+	case p.Accept("MATERIALIZED", "VIEW"):
 		return p.alterMaterialized()
-	case p.accept("USER"):
+	case p.Accept("USER"):
 		return p.alterUser()
-	case p.accept("ROUTINE", "LOAD"):
+	case p.Accept("ROUTINE", "LOAD"):
 		return p.alterRoutineLoad()
 	}
 	p.refuse("ALTER", "a TABLE, VIEW, SYSTEM or USER")
@@ -278,7 +272,7 @@ func (p *parser) alter() Statement {
 
 func (p *parser) alterTable() Statement {
 	s := &AlterTableSet{Name: p.table()}
-	if p.accept("DISABLE", "KEYS") || p.accept("ENABLE", "KEYS") {
+	if p.Accept("DISABLE", "KEYS") || p.Accept("ENABLE", "KEYS") {
 		return &AlterTableKeys{Name: s.Name}
 	}
 	if st := p.partitionsPolicy(s.Name); st != nil {
@@ -290,44 +284,44 @@ func (p *parser) alterTable() Statement {
 	if st := p.alterRollups(s.Name); st != nil {
 		return st
 	}
-	if !p.accept("SET") {
+	if !p.Accept("SET") {
 		return p.alterDefinition(s.Name)
 	}
 	s.Properties = p.properties()
 	if len(s.Properties) == 0 {
-		p.fail(doriserr.New(doriserr.BadProperty, "Properties is not set"))
+		p.Fail(doriserr.New(doriserr.BadProperty, "Properties is not set"))
 	}
 	return s
 }
 
 // describe reads what follows DESC, DESCRIBE or EXPLAIN.
 func (p *parser) describe() Statement {
-	level := p.acceptOne("VERBOSE", "PLAN", "PARSED", "ANALYZE", "ANALYZED", "REWRITTEN", "LOGICAL",
+	level := p.AcceptOne("VERBOSE", "PLAN", "PARSED", "ANALYZE", "ANALYZED", "REWRITTEN", "LOGICAL",
 		"OPTIMIZED", "PHYSICAL", "SHAPE", "MEMO", "DISTRIBUTED", "TREE", "GRAPH", "ALL")
 	if level != "" {
-		p.accept("PLAN")
+		p.Accept("PLAN")
 	}
-	if p.isSign('(') || p.isWord("SELECT", "WITH", "INSERT", "UPDATE", "DELETE", "VALUES") {
+	if p.IsSign('(') || p.IsWord("SELECT", "WITH", "INSERT", "UPDATE", "DELETE", "VALUES") {
 		return &Explain{Level: level, SQL: p.rest()}
 	}
 	if level != "" {
-		p.wrong(p.peek(), "a query")
+		p.Wrong(p.Peek(), "a query")
 	}
-	start := p.lex.Pos
-	if p.accept("CREATE", "TABLE") {
+	start := p.Pos
+	if p.Accept("CREATE", "TABLE") {
 		p.unsupported("EXPLAIN CREATE TABLE")
 	}
-	if p.accept("FORMAT") && p.isSign('=') {
+	if p.Accept("FORMAT") && p.IsSign('=') {
 		p.unsupported("EXPLAIN FORMAT")
 	}
-	p.lex.Pos = start
-	if p.accept("FUNCTION") && !p.atEnd() {
+	p.Pos = start
+	if p.Accept("FUNCTION") && !p.atEnd() {
 		return &DescribeFunction{Call: p.rest()}
 	}
-	p.lex.Pos = start
+	p.Pos = start
 	s := &Describe{Name: p.table()}
 	if !p.atEnd() {
-		if s.All = p.accept("ALL"); !s.All {
+		if s.All = p.Accept("ALL"); !s.All {
 			s.Column = p.nameOrString()
 		}
 	}

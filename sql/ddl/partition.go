@@ -61,26 +61,26 @@ type EraseRecycled struct {
 }
 
 func (p *parser) partitionBy() *PartitionBy {
-	by := &PartitionBy{Auto: p.accept("AUTO")}
-	p.expect("PARTITION", "BY")
-	if by.Kind = meta.PartitionKind(p.acceptOne("RANGE", "LIST")); by.Kind == "" {
+	by := &PartitionBy{Auto: p.Accept("AUTO")}
+	p.Expect("PARTITION", "BY")
+	if by.Kind = meta.PartitionKind(p.AcceptOne("RANGE", "LIST")); by.Kind == "" {
 		p.refuse("PARTITION BY", "{'LIST', 'RANGE'}")
 	}
-	p.accept("COLUMNS")
+	p.Accept("COLUMNS")
 	p.list(func() {
-		name := p.name()
-		if p.acceptSign('(') {
+		name := p.Name()
+		if p.AcceptSign('(') {
 			if !strings.EqualFold(name, "date_trunc") {
 				p.unsupported("a function other than date_trunc in PARTITION BY")
 			}
-			name = p.name()
-			p.expectSign(',')
+			name = p.Name()
+			p.ExpectSign(',')
 			by.Auto, by.Unit = true, p.timeUnit()
-			p.expectSign(')')
+			p.ExpectSign(')')
 		}
 		by.Columns = append(by.Columns, name)
 	})
-	if p.isSign('(') && !p.atQuery() {
+	if p.IsSign('(') && !p.atQuery() {
 		by.Defs = p.partitionDefs()
 	}
 	return by
@@ -88,27 +88,27 @@ func (p *parser) partitionBy() *PartitionBy {
 
 // list reads (item, ...).
 func (p *parser) list(item func()) {
-	p.expectSign('(')
-	for more := true; more; more = p.acceptSign(',') {
+	p.ExpectSign('(')
+	for more := true; more; more = p.AcceptSign(',') {
 		item()
 	}
-	p.expectSign(')')
+	p.ExpectSign(')')
 }
 
 func (p *parser) timeUnit() meta.TimeUnit {
-	t := p.peek()
+	t := p.Peek()
 	unit, ok := meta.ParseTimeUnit(p.nameOrString())
 	if !ok {
-		p.wrong(t, "{'HOUR', 'DAY', 'WEEK', 'MONTH', 'QUARTER', 'YEAR'}")
+		p.Wrong(t, "{'HOUR', 'DAY', 'WEEK', 'MONTH', 'QUARTER', 'YEAR'}")
 	}
 	return unit
 }
 
 func (p *parser) partitionDefs() (defs []PartitionDef) {
 	p.list(func() {
-		if p.accept("PARTITION") {
+		if p.Accept("PARTITION") {
 			defs = append(defs, p.partitionDef())
-		} else if !p.isSign(')') {
+		} else if !p.IsSign(')') {
 			defs = append(defs, p.series())
 		}
 	})
@@ -117,39 +117,39 @@ func (p *parser) partitionDefs() (defs []PartitionDef) {
 
 // partitionDef reads what follows PARTITION.
 func (p *parser) partitionDef() PartitionDef {
-	d := PartitionDef{IfNotExists: p.accept("IF", "NOT", "EXISTS"), Name: p.name()}
-	if p.isSign(',') || p.isSign(')') || p.atEnd() {
+	d := PartitionDef{IfNotExists: p.Accept("IF", "NOT", "EXISTS"), Name: p.Name()}
+	if p.IsSign(',') || p.IsSign(')') || p.atEnd() {
 		p.unsupported("a default partition, one without VALUES,")
 	}
-	switch p.expect("VALUES"); {
-	case p.accept("LESS", "THAN"):
+	switch p.Expect("VALUES"); {
+	case p.Accept("LESS", "THAN"):
 		d.Upper = p.tuple()
-	case p.accept("IN"):
+	case p.Accept("IN"):
 		p.list(func() { d.Values = append(d.Values, p.tuple()) })
 	default:
-		p.expectSign('[')
+		p.ExpectSign('[')
 		d.Lower = p.tuple()
-		p.expectSign(',')
+		p.ExpectSign(',')
 		d.Upper = p.tuple()
-		p.expectSign(')')
+		p.ExpectSign(')')
 	}
-	if p.accept("ENGINE") { // MySQL repeats the table's
-		p.acceptSign('=')
-		p.name()
+	if p.Accept("ENGINE") { // MySQL repeats the table's
+		p.AcceptSign('=')
+		p.Name()
 	}
-	if p.isSign('(') {
+	if p.IsSign('(') {
 		d.Properties = p.properties()
 	}
 	return d
 }
 
 func (p *parser) series() PartitionDef {
-	p.expect("FROM")
+	p.Expect("FROM")
 	d := PartitionDef{Series: true, Lower: p.tuple()}
-	p.expect("TO")
+	p.Expect("TO")
 	d.Upper = p.tuple()
-	p.expect("INTERVAL")
-	if d.Step = p.small(); p.peek().Kind == token.Word && !p.isWord("DISTRIBUTED", "PROPERTIES") {
+	p.Expect("INTERVAL")
+	if d.Step = p.small(); p.Peek().Kind == token.Word && !p.IsWord("DISTRIBUTED", "PROPERTIES") {
 		d.Unit = p.timeUnit()
 	}
 	return d
@@ -157,7 +157,7 @@ func (p *parser) series() PartitionDef {
 
 // tuple reads one value, or several in parentheses.
 func (p *parser) tuple() (values []partition.Literal) {
-	if !p.isSign('(') {
+	if !p.IsSign('(') {
 		return []partition.Literal{p.partitionValue()}
 	}
 	p.list(func() { values = append(values, p.partitionValue()) })
@@ -166,14 +166,14 @@ func (p *parser) tuple() (values []partition.Literal) {
 
 func (p *parser) partitionValue() partition.Literal {
 	switch {
-	case p.accept("MAXVALUE"):
+	case p.Accept("MAXVALUE"):
 		return partition.Literal{Max: true}
-	case p.accept("NULL"):
+	case p.Accept("NULL"):
 		return partition.Literal{Null: true}
 	}
-	t := p.peek()
-	if t.Kind == token.Word && !p.isWord("TRUE", "FALSE") {
-		p.wrong(t, "{'MAXVALUE', 'NULL', number, string}")
+	t := p.Peek()
+	if t.Kind == token.Word && !p.IsWord("TRUE", "FALSE") {
+		p.Wrong(t, "{'MAXVALUE', 'NULL', number, string}")
 	}
 	return partition.Literal{Text: p.bareDefault().Text}
 }
@@ -181,40 +181,40 @@ func (p *parser) partitionValue() partition.Literal {
 // alterPartitions reads the rest of an ALTER TABLE about partitions, or returns nil.
 func (p *parser) alterPartitions(name TableName) Statement {
 	ahead := *p
-	add := &AddPartitions{Name: name, Temporary: ahead.acceptOne("ADD", "DROP") != "" && ahead.isWord("TEMPORARY")}
+	add := &AddPartitions{Name: name, Temporary: ahead.AcceptOne("ADD", "DROP") != "" && ahead.IsWord("TEMPORARY")}
 	switch {
-	case p.accept("REPLACE"):
+	case p.Accept("REPLACE"):
 		return p.replace(name)
 	case p.acceptClause("DROP", add.Temporary, "PARTITION"):
 		return p.dropPartitions(name, add.Temporary)
-	case p.accept("TRUNCATE", "PARTITION"):
+	case p.Accept("TRUNCATE", "PARTITION"):
 		s := &TruncateTable{Name: name}
-		for more := !p.accept("ALL"); more; more = p.acceptSign(',') {
-			s.Partitions = append(s.Partitions, p.name())
+		for more := !p.Accept("ALL"); more; more = p.AcceptSign(',') {
+			s.Partitions = append(s.Partitions, p.Name())
 		}
 		return s
 	case p.acceptClause("ADD", add.Temporary, "PARTITIONS"):
 		add.Defs = []PartitionDef{p.series()}
 	case !p.acceptClause("ADD", add.Temporary, "PARTITION"):
 		return nil
-	case p.isSign('('):
+	case p.IsSign('('):
 		add.Defs = p.partitionDefs()
 	default:
 		add.Defs = []PartitionDef{p.partitionDef()}
 	}
 	if add.Defs == nil {
-		p.fail(analysis("ADD PARTITION needs a partition"))
+		p.Fail(analysis("ADD PARTITION needs a partition"))
 	}
-	if p.accept("DISTRIBUTED") {
+	if p.Accept("DISTRIBUTED") {
 		add.Distribution = p.distribution()
 	}
 	add.Defs[0].Properties = append(add.Defs[0].Properties, p.optionalProperties()...)
-	for p.acceptSign(',') {
+	for p.AcceptSign(',') {
 		if !p.acceptClause("ADD", add.Temporary, "PARTITION") {
 			p.unsupported("ADD PARTITION with other changes in one statement")
 		}
 		d := p.partitionDef()
-		if d.IfNotExists != add.Defs[0].IfNotExists || add.Distribution != nil || p.isWord("DISTRIBUTED") {
+		if d.IfNotExists != add.Defs[0].IfNotExists || add.Distribution != nil || p.IsWord("DISTRIBUTED") {
 			p.unsupported("IF NOT EXISTS or DISTRIBUTED BY for only some of the partitions")
 		}
 		add.Defs = append(add.Defs, d)
@@ -225,20 +225,20 @@ func (p *parser) alterPartitions(name TableName) Statement {
 // acceptClause reads a verb and its object, with or without TEMPORARY between them.
 func (p *parser) acceptClause(verb string, temporary bool, object string) bool {
 	if temporary {
-		return p.accept(verb, "TEMPORARY", object)
+		return p.Accept(verb, "TEMPORARY", object)
 	}
-	return p.accept(verb, object)
+	return p.Accept(verb, object)
 }
 
 // dropPartitions reads MySQL's list of names, or Doris' list of clauses.
 func (p *parser) dropPartitions(name TableName, temporary bool) Statement {
-	s := &DropPartitions{Name: name, Temporary: temporary, IfExists: p.accept("IF", "EXISTS"), Partitions: []string{p.name()}, Force: p.accept("FORCE")}
-	for p.acceptSign(',') {
+	s := &DropPartitions{Name: name, Temporary: temporary, IfExists: p.Accept("IF", "EXISTS"), Partitions: []string{p.Name()}, Force: p.Accept("FORCE")}
+	for p.AcceptSign(',') {
 		if p.acceptClause("DROP", !temporary, "PARTITION") {
 			p.unsupported("dropping temporary and other partitions in one statement")
 		}
-		differs := p.acceptClause("DROP", temporary, "PARTITION") && p.accept("IF", "EXISTS") != s.IfExists
-		if s.Partitions = append(s.Partitions, p.name()); differs || p.accept("FORCE") != s.Force {
+		differs := p.acceptClause("DROP", temporary, "PARTITION") && p.Accept("IF", "EXISTS") != s.IfExists
+		if s.Partitions = append(s.Partitions, p.Name()); differs || p.Accept("FORCE") != s.Force {
 			p.unsupported("IF EXISTS or FORCE for only some of the partitions")
 		}
 	}
@@ -247,8 +247,8 @@ func (p *parser) dropPartitions(name TableName, temporary bool) Statement {
 
 func (p *parser) recover() Statement {
 	s := &Recover{}
-	object := p.acceptOne("DATABASE", "TABLE", "PARTITION")
-	t, name := p.peek(), ""
+	object := p.AcceptOne("DATABASE", "TABLE", "PARTITION")
+	t, name := p.Peek(), ""
 	switch object {
 	case "DATABASE":
 		name = p.database()
@@ -257,20 +257,20 @@ func (p *parser) recover() Statement {
 		s.Name = p.table()
 		name = s.Name.Table
 	case "PARTITION":
-		name = p.name()
+		name = p.Name()
 		s.Partition = name
 	}
 	if name == "" {
-		p.wrong(t, "a DATABASE, TABLE or PARTITION with its name")
+		p.Wrong(t, "a DATABASE, TABLE or PARTITION with its name")
 	}
-	if p.peek().Kind == token.Integer {
+	if p.Peek().Kind == token.Integer {
 		s.ID = p.integer()
 	}
-	if p.accept("AS") {
-		s.As = p.name()
+	if p.Accept("AS") {
+		s.As = p.Name()
 	}
 	if s.Partition != "" {
-		p.expect("FROM")
+		p.Expect("FROM")
 		s.Name = p.table()
 	}
 	return s
@@ -278,12 +278,12 @@ func (p *parser) recover() Statement {
 
 // eraseRecycled reads WHERE 'DbId' = id.
 func (p *parser) eraseRecycled() Statement {
-	p.expect("WHERE")
-	t := p.peek()
+	p.Expect("WHERE")
+	t := p.Peek()
 	kind := strings.ToLower(p.nameOrString())
 	if kind != "dbid" && kind != "tableid" && kind != "partitionid" {
-		p.wrong(t, "{'DbId', 'PartitionId', 'TableId'}")
+		p.Wrong(t, "{'DbId', 'PartitionId', 'TableId'}")
 	}
-	p.expectSign('=')
+	p.ExpectSign('=')
 	return &EraseRecycled{Kind: kind, ID: p.integer()}
 }

@@ -24,31 +24,31 @@ type SetQuota struct {
 // quota reads the rest of an ALTER DATABASE that sets a quota, and returns nil for any other.
 func (p *parser) quota(db string) *SetQuota {
 	switch {
-	case p.accept("SET", "DATA", "QUOTA"):
+	case p.Accept("SET", "DATA", "QUOTA"):
 		return &SetQuota{Name: db, Limit: p.dataQuota()}
-	case p.accept("SET", "REPLICA", "QUOTA"):
+	case p.Accept("SET", "REPLICA", "QUOTA"):
 		n := p.integer()
 		if n == 0 {
-			p.fail(analysis("a quota of replicas must be larger than 0"))
+			p.Fail(analysis("a quota of replicas must be larger than 0"))
 		}
 		if n >= NoReplicaQuota {
 			n = 0
 		}
 		return &SetQuota{Name: db, Replicas: true, Limit: n}
-	case p.accept("SET", "TRANSACTION", "QUOTA"):
-		p.fail(doriserr.New(doriserr.Unsupported, "TRANSACTION QUOTA is not supported: max_running_txn_num_per_db holds for all databases"))
+	case p.Accept("SET", "TRANSACTION", "QUOTA"):
+		p.Fail(doriserr.New(doriserr.Unsupported, "TRANSACTION QUOTA is not supported: max_running_txn_num_per_db holds for all databases"))
 	}
 	return nil
 }
 
 func (p *parser) dataQuota() int64 {
-	t := p.next()
-	text := strings.TrimSuffix(strings.ToUpper(string(p.text(t))), "B")
+	t := p.Next()
+	text := strings.TrimSuffix(strings.ToUpper(string(p.Text(t))), "B")
 	digits := strings.TrimRight(text, "KMGTP")
 	shift, known := map[string]int{"": 0, "K": 10, "M": 20, "G": 30, "T": 40, "P": 50}[text[len(digits):]]
 	n, err := strconv.ParseInt(digits, 10, 64)
 	if !known || err != nil || n == 0 {
-		p.wrong(t, "a size larger than 0, such as 500M, 100G or 10T")
+		p.Wrong(t, "a size larger than 0, such as 500M, 100G or 10T")
 	}
 	if n > (NoDataQuota-1)>>shift {
 		return 0

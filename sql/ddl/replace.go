@@ -25,25 +25,25 @@ type ReplacePartitions struct {
 
 // replace reads what follows ALTER TABLE name REPLACE.
 func (p *parser) replace(name TableName) Statement {
-	if p.accept("WITH") {
-		p.expect("TABLE")
-		s := &ReplaceTable{Name: name, With: p.name(), Swap: true}
-		if p.isSign('.') {
-			p.fail(analysis("REPLACE WITH TABLE takes a table of the same database: name it without the database"))
+	if p.Accept("WITH") {
+		p.Expect("TABLE")
+		s := &ReplaceTable{Name: name, With: p.Name(), Swap: true}
+		if p.IsSign('.') {
+			p.Fail(analysis("REPLACE WITH TABLE takes a table of the same database: name it without the database"))
 		}
 		p.flags(map[string]*bool{"swap": &s.Swap})
-		s.Force = p.accept("FORCE")
+		s.Force = p.Accept("FORCE")
 		return s
 	}
 	s := &ReplacePartitions{Name: name, StrictRange: true}
 	if s.Partitions = p.partitionNames(); s.Partitions == nil {
-		p.wrong(p.peek(), "{'PARTITION', 'WITH'}")
+		p.Wrong(p.Peek(), "{'PARTITION', 'WITH'}")
 	}
-	p.expect("WITH", "TEMPORARY")
+	p.Expect("WITH", "TEMPORARY")
 	if s.Temporary = p.partitionNames(); s.Temporary == nil {
-		p.wrong(p.peek(), "'PARTITION'")
+		p.Wrong(p.Peek(), "'PARTITION'")
 	}
-	p.accept("FORCE") // what is replaced is always erased
+	p.Accept("FORCE") // what is replaced is always erased
 	p.flags(map[string]*bool{"strict_range": &s.StrictRange, "use_temp_partition_name": &s.TemporaryNames})
 	return s
 }
@@ -53,9 +53,9 @@ func (p *parser) flags(known map[string]*bool) {
 	for _, kv := range p.optionalProperties() {
 		switch flag, text := known[strings.ToLower(kv.Key)], strings.ToLower(kv.Value); {
 		case flag == nil:
-			p.fail(doriserr.New(doriserr.BadProperty, "Unknown property: %s", token.Shown([]byte(kv.Key))))
+			p.Fail(doriserr.New(doriserr.BadProperty, "Unknown property: %s", token.Shown([]byte(kv.Key))))
 		case text != "true" && text != "false":
-			p.fail(doriserr.New(doriserr.BadProperty, "Property %s must be true or false, not %s", kv.Key, token.Shown([]byte(kv.Value))))
+			p.Fail(doriserr.New(doriserr.BadProperty, "Property %s must be true or false, not %s", kv.Key, token.Shown([]byte(kv.Value))))
 		default:
 			*flag = text == "true"
 		}

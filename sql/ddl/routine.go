@@ -34,18 +34,18 @@ const mostRoutineBytes = 1 << 20
 // createRoutineLoad reads what follows CREATE ROUTINE LOAD.
 func (p *parser) createRoutineLoad() Statement {
 	name := p.table()
-	if !p.accept("ON") {
+	if !p.Accept("ON") {
 		p.unsupported("a routine load without ON, into the tables that its messages name,")
 	}
 	on := p.table()
 	if name.DB == "" {
 		name.DB = on.DB
 	} else if on.DB != "" && on.DB != name.DB {
-		p.fail(doriserr.New(doriserr.Analysis, "a job belongs to the database of its table, which is %s and not %s", on.DB, name.DB))
+		p.Fail(doriserr.New(doriserr.Analysis, "a job belongs to the database of its table, which is %s and not %s", on.DB, name.DB))
 	}
 	s := p.routineDefinition(name)
 	if s.Source == nil {
-		p.wrong(p.peek(), "FROM")
+		p.Wrong(p.Peek(), "FROM")
 	}
 	s.Name, s.Table = p.checkBackupName(s.Name), on.Table
 	return s
@@ -53,38 +53,38 @@ func (p *parser) createRoutineLoad() Statement {
 
 // alterRoutineLoad reads what follows ALTER ROUTINE LOAD.
 func (p *parser) alterRoutineLoad() Statement {
-	p.expect("FOR")
+	p.Expect("FOR")
 	name := p.table()
 	if p.atEnd() {
-		p.wrong(p.peek(), "{'PROPERTIES', 'FROM'}")
+		p.Wrong(p.Peek(), "{'PROPERTIES', 'FROM'}")
 	}
 	return p.routineDefinition(name)
 }
 
 func (p *parser) routineDefinition(name TableName) *PutRoutineLoad {
-	if len(p.lex.Src) > mostRoutineBytes {
-		p.fail(doriserr.New(doriserr.ExceededLimit, "the statement of a routine load may have %d bytes", mostRoutineBytes))
+	if len(p.Src) > mostRoutineBytes {
+		p.Fail(doriserr.New(doriserr.ExceededLimit, "the statement of a routine load may have %d bytes", mostRoutineBytes))
 	}
-	if !utf8.Valid(p.lex.Src) {
-		p.fail(doriserr.New(doriserr.Analysis, `the statement of a routine load must be valid UTF-8: write other bytes of a separator as '\\xff'`))
+	if !utf8.Valid(p.Src) {
+		p.Fail(doriserr.New(doriserr.Analysis, `the statement of a routine load must be valid UTF-8: write other bytes of a separator as '\\xff'`))
 	}
 	s := &PutRoutineLoad{DB: name.DB, Name: name.Table, Clauses: map[string]string{}}
 	for key, value := p.routineClause(); key != ""; key, value = p.routineClause() {
 		if _, twice := s.Clauses[key]; twice {
-			p.fail(doriserr.New(doriserr.Analysis, "the clause %s is given twice", strings.TrimSpace(routineClauseText(key, ""))))
+			p.Fail(doriserr.New(doriserr.Analysis, "the clause %s is given twice", strings.TrimSpace(routineClauseText(key, ""))))
 		}
 		s.Clauses[key] = value
-		p.acceptSign(',')
+		p.AcceptSign(',')
 	}
 	s.Properties = asMap(p.distinctProperties())
-	if p.accept("FROM") {
-		if !p.accept("KAFKA") {
+	if p.Accept("FROM") {
+		if !p.Accept("KAFKA") {
 			p.refuse("a routine load FROM", "KAFKA")
 		}
 		s.Source = asMap(p.distinct(p.properties()))
 	}
-	if p.accept("COMMENT") {
-		s.Comment = new(p.str())
+	if p.Accept("COMMENT") {
+		s.Comment = new(p.Str())
 	}
 	return s
 }
@@ -100,30 +100,30 @@ func asMap(list []Property) map[string]string {
 // routineClause reads one clause; key is empty if none follows.
 func (p *parser) routineClause() (key, value string) {
 	switch {
-	case p.accept("WITH"):
-		if value = p.acceptOne("APPEND", "MERGE", "DELETE"); value == "" {
-			p.wrong(p.peek(), "{'APPEND', 'MERGE', 'DELETE'}")
+	case p.Accept("WITH"):
+		if value = p.AcceptOne("APPEND", "MERGE", "DELETE"); value == "" {
+			p.Wrong(p.Peek(), "{'APPEND', 'MERGE', 'DELETE'}")
 		}
 		return "merge_type", value
-	case p.accept("COLUMNS"):
-		if p.isSign('(') {
+	case p.Accept("COLUMNS"):
+		if p.IsSign('(') {
 			return "columns", p.routineColumns()
 		}
 		return "column_separator", p.terminator()
-	case p.accept("PRECEDING", "FILTER"):
+	case p.Accept("PRECEDING", "FILTER"):
 		return routine.PrecedingFilter, p.routineExpression()
-	case p.accept("WHERE"):
+	case p.Accept("WHERE"):
 		return "where", p.routineExpression()
-	case p.accept("DELETE", "ON"):
+	case p.Accept("DELETE", "ON"):
 		return "delete", p.routineExpression()
-	case p.accept("ORDER", "BY"):
-		return "function_column.sequence_col", p.name()
-	case p.accept("TEMPORARY"):
-		if !p.isWord("PARTITION", "PARTITIONS") {
-			p.wrong(p.peek(), "PARTITION")
+	case p.Accept("ORDER", "BY"):
+		return "function_column.sequence_col", p.Name()
+	case p.Accept("TEMPORARY"):
+		if !p.IsWord("PARTITION", "PARTITIONS") {
+			p.Wrong(p.Peek(), "PARTITION")
 		}
 		return "temporary_partitions", strings.Join(p.partitionNames(), ",")
-	case p.isWord("PARTITION", "PARTITIONS"):
+	case p.IsWord("PARTITION", "PARTITIONS"):
 		return "partitions", strings.Join(p.partitionNames(), ",")
 	}
 	return "", ""
@@ -131,22 +131,22 @@ func (p *parser) routineClause() (key, value string) {
 
 func (p *parser) routineColumns() string {
 	var list []string
-	p.expectSign('(')
-	for more := true; more; more = p.acceptSign(',') {
-		entry := string(token.AppendName(nil, p.name()))
-		if p.acceptSign('=') {
+	p.ExpectSign('(')
+	for more := true; more; more = p.AcceptSign(',') {
+		entry := string(token.AppendName(nil, p.Name()))
+		if p.AcceptSign('=') {
 			entry += " = " + p.routineExpression()
 		}
 		list = append(list, entry)
 	}
-	p.expectSign(')')
+	p.ExpectSign(')')
 	return strings.Join(list, ", ")
 }
 
 func (p *parser) routineExpression() string {
-	expr := p.lex.Expression("PROPERTIES", "FROM", "WHERE", "PARTITION", "ORDER", "DELETE")
+	expr := p.Expression("PROPERTIES", "FROM", "WHERE", "PARTITION", "ORDER", "DELETE")
 	if len(expr) == 0 {
-		p.wrong(p.peek(), "expression")
+		p.Wrong(p.Peek(), "expression")
 	}
 	return p.variablesAsFields(expr)
 }
@@ -154,13 +154,13 @@ func (p *parser) routineExpression() string {
 // setRoutineState reads what follows PAUSE, RESUME or STOP.
 func (p *parser) setRoutineState(verb string, state meta.RoutineState) Statement {
 	s := &SetRoutineState{State: state}
-	if state != meta.RoutineStopped && p.accept("ALL", "ROUTINE", "LOAD") {
+	if state != meta.RoutineStopped && p.Accept("ALL", "ROUTINE", "LOAD") {
 		return s
 	}
-	if !p.accept("ROUTINE", "LOAD") {
+	if !p.Accept("ROUTINE", "LOAD") {
 		p.refuse(verb, "ROUTINE LOAD")
 	}
-	p.expect("FOR")
+	p.Expect("FOR")
 	name := p.table()
 	s.DB, s.Name = name.DB, name.Table
 	return s

@@ -65,19 +65,19 @@ type Value struct {
 
 // set reads what follows SET.
 func (p *parser) set() Statement {
-	if p.accept("PASSWORD") {
+	if p.Accept("PASSWORD") {
 		return p.setPassword()
 	}
-	if p.isWord("DEFAULT", "LDAP_ADMIN_PASSWORD", "PROPERTY", "ROLE") {
-		pos := p.lex.Pos
-		t := p.next()
-		if !p.isSign('=') && !p.isSign(':') {
-			if upper(p.text(t)) == "PROPERTY" {
+	if p.IsWord("DEFAULT", "LDAP_ADMIN_PASSWORD", "PROPERTY", "ROLE") {
+		pos := p.Pos
+		t := p.Next()
+		if !p.IsSign('=') && !p.IsSign(':') {
+			if upper(p.Text(t)) == "PROPERTY" {
 				return p.setProperty()
 			}
-			p.unsupported("SET " + upper(p.text(t)))
+			p.unsupported("SET " + upper(p.Text(t)))
 		}
-		p.lex.Pos = pos
+		p.Pos = pos
 	}
 	s := &Set{}
 	for {
@@ -85,7 +85,7 @@ func (p *parser) set() Statement {
 		s.Items = append(s.Items, slices.DeleteFunc(p.setItem(), func(it SetItem) bool {
 			return it.Scope == GlobalScope && (it.Name == "gtid_purged" || it.Name == "gtid_slave_pos")
 		})...)
-		if !p.acceptSign(',') {
+		if !p.AcceptSign(',') {
 			return s
 		}
 	}
@@ -94,17 +94,17 @@ func (p *parser) set() Statement {
 // do reads what follows DO.
 func (p *parser) do() Statement {
 	d := &Do{}
-	for more := true; more; more = p.acceptSign(',') {
-		start := p.peek().Pos
+	for more := true; more; more = p.AcceptSign(',') {
+		start := p.Peek().Pos
 		p.value()
-		d.Exprs = append(d.Exprs, string(p.lex.Src[start:p.lex.Pos]))
+		d.Exprs = append(d.Exprs, string(p.Src[start:p.Pos]))
 	}
 	return d
 }
 
 // setItem reads one assignment or one of the special forms.
 func (p *parser) setItem() []SetItem {
-	if p.accept("TRANSACTION") {
+	if p.Accept("TRANSACTION") {
 		return p.transactionItems(NextScope)
 	}
 	scope := SessionScope
@@ -113,37 +113,37 @@ func (p *parser) setItem() []SetItem {
 		scope = GlobalScope
 	}
 	switch {
-	case p.accept("TRANSACTION"):
+	case p.Accept("TRANSACTION"):
 		return p.transactionItems(scope)
 	case p.special("NAMES"):
 		return p.namesItems()
-	case p.accept("CHARACTER", "SET"), p.special("CHARSET"):
+	case p.Accept("CHARACTER", "SET"), p.special("CHARSET"):
 		return p.charsetItems()
 	}
 	item := SetItem{Scope: scope}
-	t := p.next()
+	t := p.Next()
 	switch t.Kind {
 	case token.UserVar:
-		item.Scope, item.Name = UserScope, token.Name(p.text(t)[1:])
+		item.Scope, item.Name = UserScope, token.Name(p.Text(t)[1:])
 	case token.SysVar:
 		item.Scope, item.Name = p.systemVariable(t)
 	case token.Word, token.Quoted:
-		item.Name = strings.ToLower(token.Name(p.text(t)))
+		item.Name = strings.ToLower(token.Name(p.Text(t)))
 	default:
-		p.wrong(t, "variable")
+		p.Wrong(t, "variable")
 	}
-	p.acceptSign(':')
-	p.expectSign('=')
+	p.AcceptSign(':')
+	p.ExpectSign('=')
 	item.Value = p.value()
 	return []SetItem{item}
 }
 
 // acceptScope reads a scope word unless it is itself the variable.
 func (p *parser) acceptScope(words ...string) string {
-	pos := p.lex.Pos
-	w := p.acceptOne(words...)
-	if w != "" && (p.isSign('=') || p.isSign(':')) {
-		p.lex.Pos = pos
+	pos := p.Pos
+	w := p.AcceptOne(words...)
+	if w != "" && (p.IsSign('=') || p.IsSign(':')) {
+		p.Pos = pos
 		return ""
 	}
 	return w
@@ -151,19 +151,19 @@ func (p *parser) acceptScope(words ...string) string {
 
 // special reads a word that starts a special form unless it is assigned to.
 func (p *parser) special(word string) bool {
-	pos := p.lex.Pos
-	if p.accept(word) {
-		if !p.isSign('=') && !p.isSign(':') {
+	pos := p.Pos
+	if p.Accept(word) {
+		if !p.IsSign('=') && !p.IsSign(':') {
 			return true
 		}
-		p.lex.Pos = pos
+		p.Pos = pos
 	}
 	return false
 }
 
 // systemVariable is the scope and name of @@[scope.]name.
 func (p *parser) systemVariable(t token.Token) (SetScope, string) {
-	name := strings.ToLower(token.Name(p.text(t)[2:]))
+	name := strings.ToLower(token.Name(p.Text(t)[2:]))
 	scope := SessionScope
 	switch name {
 	case "global", "persist":
@@ -172,50 +172,50 @@ func (p *parser) systemVariable(t token.Token) (SetScope, string) {
 	default:
 		return scope, name
 	}
-	if !p.acceptSign('.') {
+	if !p.AcceptSign('.') {
 		return SessionScope, name
 	}
-	return scope, strings.ToLower(p.name())
+	return scope, strings.ToLower(p.Name())
 }
 
 // value reads the right side of an assignment.
 func (p *parser) value() Value {
-	start := p.peek().Pos
+	start := p.Peek().Pos
 	v := p.simpleValue()
-	if v.Kind != ExpressionValue && (p.atEnd() || p.isSign(',')) {
+	if v.Kind != ExpressionValue && (p.atEnd() || p.IsSign(',')) {
 		return v
 	}
-	for !p.atEnd() && !p.isSign(',') {
-		if p.isSign('(') {
+	for !p.atEnd() && !p.IsSign(',') {
+		if p.IsSign('(') {
 			p.skipParens()
 			continue
 		}
-		if t := p.next(); t.Kind == token.Unterminated {
-			p.wrong(t, "expression")
+		if t := p.Next(); t.Kind == token.Unterminated {
+			p.Wrong(t, "expression")
 		}
 	}
-	return Value{Kind: ExpressionValue, Text: string(p.lex.Src[start:p.lex.Pos])}
+	return Value{Kind: ExpressionValue, Text: string(p.Src[start:p.Pos])}
 }
 
 // simpleValue reads one token as a value, or nothing for an expression.
 func (p *parser) simpleValue() Value {
-	t := p.peek()
+	t := p.Peek()
 	switch t.Kind {
 	case token.String:
-		return Value{StringValue, p.str()}
+		return Value{StringValue, p.Str()}
 	case token.Integer, token.Number:
-		p.next()
-		return Value{NumberValue, string(p.text(t))}
+		p.Next()
+		return Value{NumberValue, string(p.Text(t))}
 	case token.UserVar:
-		p.next()
-		return Value{UserVariableValue, token.Name(p.text(t)[1:])}
+		p.Next()
+		return Value{UserVariableValue, token.Name(p.Text(t)[1:])}
 	case token.SysVar:
-		p.next()
+		p.Next()
 		_, name := p.systemVariable(t)
 		return Value{VariableValue, name}
 	case token.Word:
-		p.next()
-		switch w := string(p.text(t)); upper(p.text(t)) {
+		p.Next()
+		switch w := string(p.Text(t)); upper(p.Text(t)) {
 		case "DEFAULT":
 			return Value{Kind: DefaultValue}
 		case "NULL":
@@ -224,29 +224,29 @@ func (p *parser) simpleValue() Value {
 			return Value{WordValue, w}
 		}
 	case token.Quoted:
-		return Value{WordValue, p.name()}
+		return Value{WordValue, p.Name()}
 	case token.EOF, token.Unterminated:
-		p.wrong(t, "expression")
+		p.Wrong(t, "expression")
 	}
-	if t.Is(p.lex.Src, ',') || t.Is(p.lex.Src, ';') || t.Is(p.lex.Src, ')') {
-		p.wrong(t, "expression")
+	if t.Is(p.Src, ',') || t.Is(p.Src, ';') || t.Is(p.Src, ')') {
+		p.Wrong(t, "expression")
 	}
 	return p.signedNumber(t)
 }
 
 // signedNumber reads -1 or +1.
 func (p *parser) signedNumber(t token.Token) Value {
-	if t.Is(p.lex.Src, '-') || t.Is(p.lex.Src, '+') {
-		pos := p.lex.Pos
-		p.next()
-		if n := p.next(); n.Kind == token.Integer || n.Kind == token.Number {
-			text := string(p.text(n))
-			if t.Is(p.lex.Src, '-') {
+	if t.Is(p.Src, '-') || t.Is(p.Src, '+') {
+		pos := p.Pos
+		p.Next()
+		if n := p.Next(); n.Kind == token.Integer || n.Kind == token.Number {
+			text := string(p.Text(n))
+			if t.Is(p.Src, '-') {
 				text = "-" + text
 			}
 			return Value{NumberValue, text}
 		}
-		p.lex.Pos = pos
+		p.Pos = pos
 	}
 	return Value{Kind: ExpressionValue}
 }
@@ -255,7 +255,7 @@ func (p *parser) signedNumber(t token.Token) Value {
 func (p *parser) namesItems() []SetItem {
 	cs := p.charset()
 	collate := Value{Kind: DefaultValue}
-	if p.accept("COLLATE") {
+	if p.Accept("COLLATE") {
 		collate = p.charset()
 	}
 	return sessionItems(
@@ -265,7 +265,7 @@ func (p *parser) namesItems() []SetItem {
 
 // charsetItems reads what follows CHARACTER SET.
 func (p *parser) charsetItems() []SetItem {
-	p.acceptSign('=')
+	p.AcceptSign('=')
 	cs := p.charset()
 	return sessionItems(SetItem{Name: "character_set_client", Value: cs}, SetItem{Name: "character_set_results", Value: cs})
 }
@@ -278,7 +278,7 @@ func sessionItems(items ...SetItem) []SetItem {
 }
 
 func (p *parser) charset() Value {
-	if p.accept("DEFAULT") {
+	if p.Accept("DEFAULT") {
 		return Value{Kind: DefaultValue}
 	}
 	return Value{StringValue, p.nameOrString()}
@@ -288,7 +288,7 @@ func (p *parser) charset() Value {
 // mode, in any order.
 func (p *parser) transactionItems(scope SetScope) []SetItem {
 	var items []SetItem
-	for more := true; more; more = p.acceptSign(',') {
+	for more := true; more; more = p.AcceptSign(',') {
 		items = append(items, p.characteristic(scope))
 	}
 	return items
@@ -296,30 +296,30 @@ func (p *parser) transactionItems(scope SetScope) []SetItem {
 
 func (p *parser) characteristic(scope SetScope) SetItem {
 	switch {
-	case p.accept("ISOLATION", "LEVEL"):
+	case p.Accept("ISOLATION", "LEVEL"):
 		return SetItem{scope, "transaction_isolation", Value{StringValue, p.isolation()}}
-	case p.accept("READ", "ONLY"):
+	case p.Accept("READ", "ONLY"):
 		return SetItem{scope, "transaction_read_only", Value{StringValue, "1"}}
-	case p.accept("READ", "WRITE"):
+	case p.Accept("READ", "WRITE"):
 		return SetItem{scope, "transaction_read_only", Value{StringValue, "0"}}
-	case p.accept("SNAPSHOT"):
+	case p.Accept("SNAPSHOT"):
 		p.unsupported("SET TRANSACTION SNAPSHOT")
 	}
-	p.wrong(p.peek(), "{'ISOLATION', 'READ'}")
+	p.Wrong(p.Peek(), "{'ISOLATION', 'READ'}")
 	return SetItem{}
 }
 
 func (p *parser) isolation() string {
 	switch {
-	case p.accept("READ", "COMMITTED"):
+	case p.Accept("READ", "COMMITTED"):
 		return "READ-COMMITTED"
-	case p.accept("READ", "UNCOMMITTED"):
+	case p.Accept("READ", "UNCOMMITTED"):
 		return "READ-UNCOMMITTED"
-	case p.accept("REPEATABLE", "READ"):
+	case p.Accept("REPEATABLE", "READ"):
 		return "REPEATABLE-READ"
-	case p.accept("SERIALIZABLE"):
+	case p.Accept("SERIALIZABLE"):
 		return "SERIALIZABLE"
 	}
-	p.wrong(p.peek(), "{'READ', 'REPEATABLE', 'SERIALIZABLE'}")
+	p.Wrong(p.Peek(), "{'READ', 'REPEATABLE', 'SERIALIZABLE'}")
 	return ""
 }

@@ -52,16 +52,16 @@ type Order struct {
 // show reads what follows SHOW.
 func (p *parser) show() Statement {
 	s := &Show{Limit: -1, Scope: SessionScope}
-	start := p.lex.Pos
+	start := p.Pos
 	for _, f := range showForms {
-		p.lex.Pos = start
+		p.Pos = start
 		if p.acceptForm(f, s) {
 			p.showObject(f.object, s)
 			p.showTail(s)
 			return s
 		}
 	}
-	p.lex.Pos = start
+	p.Pos = start
 	p.refuse("SHOW", "what to show")
 	return nil
 }
@@ -69,14 +69,14 @@ func (p *parser) show() Statement {
 // acceptForm reads the words of a form, with FULL and a scope where they fit.
 func (p *parser) acceptForm(f showForm, s *Show) bool {
 	s.Kind = f.kind
-	s.Full, s.Scope = f.full && p.accept("FULL"), SessionScope
+	s.Full, s.Scope = f.full && p.Accept("FULL"), SessionScope
 	if f.scope {
-		switch p.acceptOne("GLOBAL", "SESSION", "LOCAL") {
+		switch p.AcceptOne("GLOBAL", "SESSION", "LOCAL") {
 		case "GLOBAL":
 			s.Scope = GlobalScope
 		}
 	}
-	if !p.accept(f.words...) {
+	if !p.Accept(f.words...) {
 		return false
 	}
 	switch f.kind {
@@ -87,7 +87,7 @@ func (p *parser) acceptForm(f showForm, s *Show) bool {
 	case ShowRoutineLoad, ShowCreateRoutine:
 		s.All = f.words[0] == "ALL"
 	case ShowWarningCount, ShowErrorCount:
-		return p.acceptSign('(') && p.acceptSign('*') && p.acceptSign(')') && p.accept(countWord(f.kind))
+		return p.AcceptSign('(') && p.AcceptSign('*') && p.AcceptSign(')') && p.Accept(countWord(f.kind))
 	}
 	return true
 }
@@ -103,26 +103,26 @@ func countWord(k ShowKind) string {
 func (p *parser) showObject(o showObject, s *Show) {
 	switch o {
 	case onCatalog:
-		if p.acceptOne("FROM", "IN") != "" {
-			p.internal(p.name())
+		if p.AcceptOne("FROM", "IN") != "" {
+			p.internal(p.Name())
 		}
 	case onDatabase:
-		if p.acceptOne("FROM", "IN") != "" {
+		if p.AcceptOne("FROM", "IN") != "" {
 			s.DB = p.database()
 		}
 	case onTable, onPartitions:
-		if p.acceptOne("FROM", "IN") == "" {
-			p.wrong(p.peek(), "{'FROM', 'IN'}")
+		if p.AcceptOne("FROM", "IN") == "" {
+			p.Wrong(p.Peek(), "{'FROM', 'IN'}")
 		}
 		p.tableFrom(s)
 		if o == onPartitions {
-			s.Temporary = p.accept("TEMPORARY")
+			s.Temporary = p.Accept("TEMPORARY")
 			if s.Partitions = p.partitionNames(); s.Temporary && s.Partitions == nil {
-				p.wrong(p.peek(), "'PARTITION'")
+				p.Wrong(p.Peek(), "'PARTITION'")
 			}
 		}
 	case onMaybeTable:
-		if p.acceptOne("FROM", "IN") != "" {
+		if p.AcceptOne("FROM", "IN") != "" {
 			p.tableFrom(s)
 		}
 	case onBackends:
@@ -134,27 +134,27 @@ func (p *parser) showObject(o showObject, s *Show) {
 			s.Table = p.table()
 		}
 	case namedDatabase:
-		s.IfNotExists = p.accept("IF", "NOT", "EXISTS")
+		s.IfNotExists = p.Accept("IF", "NOT", "EXISTS")
 		s.Name = p.database()
 	case namedRepo:
-		s.Name = p.name()
+		s.Name = p.Name()
 	case namedID:
 		s.Name = p.node()
 	case namedPath:
-		s.Name = p.str()
+		s.Name = p.Str()
 	case maybePath:
-		if p.peek().Kind == token.String {
-			s.Name = p.str()
+		if p.Peek().Kind == token.String {
+			s.Name = p.Str()
 		}
 	case forJob:
-		if p.accept("FOR") {
+		if p.Accept("FOR") {
 			job := p.table()
 			s.DB, s.Name = job.DB, job.Table
 		} else {
 			p.showObject(onDatabase, s)
 		}
 	case forUser:
-		if p.accept("FOR") {
+		if p.Accept("FOR") {
 			s.User = p.userOrMe()
 		}
 	}
@@ -163,7 +163,7 @@ func (p *parser) showObject(o showObject, s *Show) {
 // tableFrom reads a table and a second FROM with its database.
 func (p *parser) tableFrom(s *Show) {
 	s.Table = p.table()
-	if p.acceptOne("FROM", "IN") != "" {
+	if p.AcceptOne("FROM", "IN") != "" {
 		s.Table.DB = p.database()
 	}
 	s.DB = s.Table.DB
@@ -171,44 +171,44 @@ func (p *parser) tableFrom(s *Show) {
 
 // partitionNames reads a PARTITION clause: one name, or several in parentheses.
 func (p *parser) partitionNames() []string {
-	if p.isWord("TEMPORARY") {
+	if p.IsWord("TEMPORARY") {
 		p.unsupported("a temporary partition in this place")
 	}
-	if p.acceptOne("PARTITION", "PARTITIONS") == "" {
+	if p.AcceptOne("PARTITION", "PARTITIONS") == "" {
 		return nil
 	}
-	if p.isSign('(') {
+	if p.IsSign('(') {
 		return p.names()
 	}
-	return []string{p.name()}
+	return []string{p.Name()}
 }
 
 // showTail reads LIKE or WHERE, ORDER BY and LIMIT.
 func (p *parser) showTail(s *Show) {
 	switch {
-	case p.accept("LIKE"):
-		like := p.str()
+	case p.Accept("LIKE"):
+		like := p.Str()
 		s.Like = &like
-	case p.accept("WHERE"):
+	case p.Accept("WHERE"):
 		s.Where = p.filter()
 	}
-	if p.accept("ORDER") {
-		p.expect("BY")
+	if p.Accept("ORDER") {
+		p.Expect("BY")
 		for {
-			o := Order{Column: p.name()}
-			o.Desc = p.acceptOne("ASC", "DESC") == "DESC"
+			o := Order{Column: p.Name()}
+			o.Desc = p.AcceptOne("ASC", "DESC") == "DESC"
 			s.OrderBy = append(s.OrderBy, o)
-			if !p.acceptSign(',') {
+			if !p.AcceptSign(',') {
 				break
 			}
 		}
 	}
-	if p.accept("LIMIT") {
+	if p.Accept("LIMIT") {
 		s.Limit = p.integer()
 		switch {
-		case p.acceptSign(','):
+		case p.AcceptSign(','):
 			s.Offset, s.Limit = s.Limit, p.integer()
-		case p.accept("OFFSET"):
+		case p.Accept("OFFSET"):
 			s.Offset = p.integer()
 		}
 	}

@@ -47,11 +47,11 @@ type SetViewTTL struct {
 
 func (p *parser) alterMaterialized() Statement {
 	name := p.table()
-	if p.accept("RENAME") {
-		p.accept("TO")
+	if p.Accept("RENAME") {
+		p.Accept("TO")
 		return &RenameTables{From: []TableName{name}, To: []TableName{p.table()}, Materialized: true}
 	}
-	if p.isWord("REFRESH") {
+	if p.IsWord("REFRESH") {
 		p.asyncClause()
 		return &RefreshView{Name: name}
 	}
@@ -64,9 +64,9 @@ func (p *parser) alterMaterialized() Statement {
 
 // setProperties reads SET [PROPERTIES] (…), and returns nil for another clause.
 func (p *parser) setProperties() []Property {
-	set := p.accept("SET")
-	p.accept("PROPERTIES")
-	if set && p.isSign('(') {
+	set := p.Accept("SET")
+	p.Accept("PROPERTIES")
+	if set && p.IsSign('(') {
 		return p.properties()
 	}
 	return nil
@@ -75,7 +75,7 @@ func (p *parser) setProperties() []Property {
 // onlyTTL is for an ALTER that can set no other property. others names its other forms.
 func (p *parser) onlyTTL(props []Property, object, others string) string {
 	if len(props) != 1 || !prop.IsTTL(props[0]) {
-		p.fail(doriserr.New(doriserr.Unsupported, `ALTER %s is not supported, except with %sSET PROPERTIES ("ttl" = "30d")`, object, others))
+		p.Fail(doriserr.New(doriserr.Unsupported, `ALTER %s is not supported, except with %sSET PROPERTIES ("ttl" = "30d")`, object, others))
 	}
 	return p.ttl(props[0])
 }
@@ -83,7 +83,7 @@ func (p *parser) onlyTTL(props []Property, object, others string) string {
 func (p *parser) ttl(property Property) string {
 	ttl, err := prop.ParseTTL(property.Value)
 	if err != nil {
-		p.fail(err)
+		p.Fail(err)
 	}
 	return ttl
 }

@@ -45,18 +45,18 @@ func (b *builder) hasColumns(names []string) error {
 // analyze reads what follows ANALYZE.
 func (p *parser) analyze() Statement {
 	var s *Tuning
-	if p.accept("DATABASE") {
+	if p.Accept("DATABASE") {
 		s = &Tuning{Name: TableName{DB: p.database()}, Lost: []string{lostStatistics}, kind: "USE"}
 	} else {
-		p.expect("TABLE")
+		p.Expect("TABLE")
 		s = p.statistics()
 	}
-	for p.accept("WITH") {
+	for p.Accept("WITH") {
 		switch {
-		case p.accept("SAMPLE", "ROWS"), p.accept("SAMPLE", "PERCENT"), p.acceptOne("BUCKETS", "PERIOD", "CRON") != "":
+		case p.Accept("SAMPLE", "ROWS"), p.Accept("SAMPLE", "PERCENT"), p.AcceptOne("BUCKETS", "PERIOD", "CRON") != "":
 			p.propertyValue()
-		case p.acceptOne("SYNC", "INCREMENTAL", "FULL", "SQL", "HISTOGRAM") == "":
-			p.wrong(p.peek(), "{'SAMPLE', 'SYNC'}")
+		case p.AcceptOne("SYNC", "INCREMENTAL", "FULL", "SQL", "HISTOGRAM") == "":
+			p.Wrong(p.Peek(), "{'SAMPLE', 'SYNC'}")
 		}
 	}
 	p.optionalProperties()
@@ -66,7 +66,7 @@ func (p *parser) analyze() Statement {
 // statistics reads the table of ANALYZE or DROP STATS, with its partitions and columns.
 func (p *parser) statistics() *Tuning {
 	s := &Tuning{Name: p.table(), partitions: p.partitionNames(), Lost: []string{lostStatistics}, kind: "SELECT"}
-	if p.isSign('(') {
+	if p.IsSign('(') {
 		s.columns = p.names()
 	}
 	return s
@@ -74,13 +74,13 @@ func (p *parser) statistics() *Tuning {
 
 // rollup reads the definition of one, and returns its columns.
 func (p *parser) rollup() []string {
-	p.name()
+	p.Name()
 	columns := p.names()
-	if p.accept("DUPLICATE", "KEY") {
+	if p.Accept("DUPLICATE", "KEY") {
 		columns = append(columns, p.names()...)
 	}
-	if p.accept("FROM") {
-		p.name()
+	if p.Accept("FROM") {
+		p.Name()
 	}
 	p.optionalProperties()
 	return columns
@@ -90,20 +90,20 @@ func (p *parser) rollup() []string {
 func (p *parser) alterRollups(table TableName) Statement {
 	s := &Tuning{Name: table, Lost: []string{lostRollup}, kind: "ALTER TABLE"}
 	switch {
-	case p.accept("ADD", "ROLLUP"):
-		for more := true; more; more = p.acceptSign(',') {
-			p.accept("ADD", "ROLLUP")
+	case p.Accept("ADD", "ROLLUP"):
+		for more := true; more; more = p.AcceptSign(',') {
+			p.Accept("ADD", "ROLLUP")
 			s.columns = append(s.columns, p.rollup()...)
 		}
-	case p.accept("DROP", "ROLLUP"):
-		for more := true; more; more = p.acceptSign(',') {
-			p.accept("DROP", "ROLLUP")
-			p.name()
+	case p.Accept("DROP", "ROLLUP"):
+		for more := true; more; more = p.AcceptSign(',') {
+			p.Accept("DROP", "ROLLUP")
+			p.Name()
 			p.optionalProperties()
 		}
-	case p.accept("RENAME", "ROLLUP"):
-		p.name()
-		p.name()
+	case p.Accept("RENAME", "ROLLUP"):
+		p.Name()
+		p.Name()
 	default:
 		return nil
 	}
@@ -114,19 +114,19 @@ func (p *parser) alterRollups(table TableName) Statement {
 func (p *parser) dropTuning(on prop.Object, props []Property, lost *[]string) []Property {
 	kept, err := prop.DropTuning(on, props, func(text string) { *lost = append(*lost, text) })
 	if err != nil {
-		p.fail(err)
+		p.Fail(err)
 	}
 	return kept
 }
 
 // variantProperties reads the angle brackets of a VARIANT. A template of paths is refused, since it converts their values.
 func (p *parser) variantProperties(c *ColumnDef) {
-	p.expectSign('<')
-	if !p.accept("PROPERTIES") {
+	p.ExpectSign('<')
+	if !p.Accept("PROPERTIES") {
 		p.refuseWithAdvice("VARIANT with a schema template", "leave the template out and CAST the paths in queries, or give them columns of their own")
 	}
 	if kept := p.dropTuning(prop.OnVariant, p.properties(), &c.Lost); kept != nil {
-		p.fail(analysis("Unknown property of a VARIANT: %s", token.Shown([]byte(kept[0].Key))))
+		p.Fail(analysis("Unknown property of a VARIANT: %s", token.Shown([]byte(kept[0].Key))))
 	}
-	p.expectSign('>')
+	p.ExpectSign('>')
 }

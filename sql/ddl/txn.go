@@ -4,9 +4,9 @@ import "dorisgo/sql/token"
 
 // begin reads what follows BEGIN.
 func (p *parser) begin() Statement {
-	p.acceptOne("WORK", "TRANSACTION")
+	p.AcceptOne("WORK", "TRANSACTION")
 	s := &Begin{}
-	if p.accept("WITH", "LABEL") {
+	if p.Accept("WITH", "LABEL") {
 		if !p.atEnd() {
 			s.Label = p.nameOrString()
 		}
@@ -16,17 +16,17 @@ func (p *parser) begin() Statement {
 
 // start reads START TRANSACTION and its characteristics.
 func (p *parser) start() Statement {
-	p.expect("TRANSACTION")
+	p.Expect("TRANSACTION")
 	s := &Begin{}
 	for !p.atEnd() {
 		switch {
-		case p.accept("WITH", "CONSISTENT", "SNAPSHOT"):
-		case p.isWord("READ"):
+		case p.Accept("WITH", "CONSISTENT", "SNAPSHOT"):
+		case p.IsWord("READ"):
 			s.Access = append(s.Access, p.characteristic(NextScope))
 		default:
-			p.wrong(p.peek(), "<EOF>")
+			p.Wrong(p.Peek(), "<EOF>")
 		}
-		p.acceptSign(',')
+		p.AcceptSign(',')
 	}
 	return s
 }
@@ -38,38 +38,38 @@ func (p *parser) commit() Statement {
 
 func (p *parser) rollback() Statement {
 	p.transactionEnd()
-	if p.accept("TO") {
-		p.accept("SAVEPOINT")
-		return &Savepoint{Name: p.name(), Back: true}
+	if p.Accept("TO") {
+		p.Accept("SAVEPOINT")
+		return &Savepoint{Name: p.Name(), Back: true}
 	}
 	return &Rollback{}
 }
 
 // release reads what follows RELEASE.
 func (p *parser) release() Statement {
-	p.expect("SAVEPOINT")
-	return &Savepoint{Name: p.name(), Forget: true}
+	p.Expect("SAVEPOINT")
+	return &Savepoint{Name: p.Name(), Forget: true}
 }
 
 // transactionEnd reads [WORK] [AND [NO] CHAIN] [[NO] RELEASE].
 func (p *parser) transactionEnd() {
-	p.accept("WORK")
-	if p.accept("AND") && !p.accept("NO", "CHAIN") {
+	p.Accept("WORK")
+	if p.Accept("AND") && !p.Accept("NO", "CHAIN") {
 		p.unsupported("AND CHAIN")
 	}
-	if !p.accept("NO", "RELEASE") && p.isWord("RELEASE") {
+	if !p.Accept("NO", "RELEASE") && p.IsWord("RELEASE") {
 		p.unsupported("RELEASE")
 	}
 }
 
 // kill reads what follows KILL.
 func (p *parser) kill() Statement {
-	s := &Kill{Query: p.accept("QUERY")}
+	s := &Kill{Query: p.Accept("QUERY")}
 	if !s.Query {
-		p.accept("CONNECTION")
+		p.Accept("CONNECTION")
 	}
-	if p.peek().Kind == token.String {
-		s.QueryID = p.str()
+	if p.Peek().Kind == token.String {
+		s.QueryID = p.Str()
 		return s
 	}
 	s.ID = p.integer()
@@ -78,45 +78,45 @@ func (p *parser) kill() Statement {
 
 // lock reads LOCK TABLES t [AS a] READ|WRITE, ...
 func (p *parser) lock() Statement {
-	if p.acceptOne("TABLES", "TABLE") == "" {
-		p.wrong(p.peek(), "TABLES")
+	if p.AcceptOne("TABLES", "TABLE") == "" {
+		p.Wrong(p.Peek(), "TABLES")
 	}
 	for {
 		p.table()
-		if p.accept("AS") {
-			p.name()
+		if p.Accept("AS") {
+			p.Name()
 		}
-		p.accept("LOW_PRIORITY")
-		switch w := p.acceptOne("READ", "WRITE"); {
+		p.Accept("LOW_PRIORITY")
+		switch w := p.AcceptOne("READ", "WRITE"); {
 		case w == "":
-			p.wrong(p.peek(), "{'READ', 'WRITE'}")
+			p.Wrong(p.Peek(), "{'READ', 'WRITE'}")
 		case w == "WRITE" && !p.dump: // a dump locks only for speed
 			p.refuseWithAdvice("LOCK TABLES ... WRITE", "use a transaction with SELECT ... FOR UPDATE, or GET_LOCK")
 		}
-		p.accept("LOCAL")
-		if !p.acceptSign(',') {
+		p.Accept("LOCAL")
+		if !p.AcceptSign(',') {
 			return &LockTables{}
 		}
 	}
 }
 
 func (p *parser) unlock() Statement {
-	if p.acceptOne("TABLES", "TABLE") == "" {
-		p.wrong(p.peek(), "TABLES")
+	if p.AcceptOne("TABLES", "TABLE") == "" {
+		p.Wrong(p.Peek(), "TABLES")
 	}
 	return &UnlockTables{}
 }
 
 // clean reads what follows CLEAN.
 func (p *parser) clean() Statement {
-	if !p.accept("LABEL") {
+	if !p.Accept("LABEL") {
 		p.refuse("CLEAN", "LABEL")
 	}
 	s := &CleanLabel{}
-	if !p.isWord("FROM", "IN") && !p.atEnd() {
+	if !p.IsWord("FROM", "IN") && !p.atEnd() {
 		s.Label = p.nameOrString()
 	}
-	if p.acceptOne("FROM", "IN") != "" {
+	if p.AcceptOne("FROM", "IN") != "" {
 		s.DB = p.database()
 	}
 	return s

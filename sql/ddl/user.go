@@ -10,37 +10,37 @@ import (
 // user reads 'name'[@'host'] or name@host.
 func (p *parser) user() UserName {
 	u := UserName{Name: p.nameOrString(), Host: "%"}
-	switch t := p.peek(); {
+	switch t := p.Peek(); {
 	case t.Kind == token.UserVar:
-		p.next()
-		u.Host = token.Name(p.text(t)[1:])
-	case t.Is(p.lex.Src, '@'):
-		p.next()
+		p.Next()
+		u.Host = token.Name(p.Text(t)[1:])
+	case t.Is(p.Src, '@'):
+		p.Next()
 		// @(domain) and @ 'host' with a blank.
-		if p.isSign('(') {
+		if p.IsSign('(') {
 			p.unsupported("a domain as host of a user")
 		}
-		t = p.next()
-		if t.Kind != token.String && t.Kind != token.Word && t.Kind != token.Quoted && !t.Is(p.lex.Src, '%') {
-			p.wrong(t, "host")
+		t = p.Next()
+		if t.Kind != token.String && t.Kind != token.Word && t.Kind != token.Quoted && !t.Is(p.Src, '%') {
+			p.Wrong(t, "host")
 		}
-		u.Host = token.Name(p.text(t))
+		u.Host = token.Name(p.Text(t))
 	}
 	return u
 }
 
 // userOrMe reads a user, nil for CURRENT_USER and USER().
 func (p *parser) userOrMe() *UserName {
-	start := p.lex.Pos
-	if word := p.acceptOne("CURRENT_USER", "USER"); word != "" {
-		called := p.acceptSign('(')
+	start := p.Pos
+	if word := p.AcceptOne("CURRENT_USER", "USER"); word != "" {
+		called := p.AcceptSign('(')
 		if called {
-			p.expectSign(')')
+			p.ExpectSign(')')
 		}
 		if called || word == "CURRENT_USER" {
 			return nil
 		}
-		p.lex.Pos = start
+		p.Pos = start
 	}
 	u := p.user()
 	return &u
@@ -48,12 +48,12 @@ func (p *parser) userOrMe() *UserName {
 
 // createUser reads what follows CREATE USER.
 func (p *parser) createUser() Statement {
-	s := &CreateUser{IfNotExists: p.accept("IF", "NOT", "EXISTS"), User: p.user()}
-	if p.accept("IDENTIFIED") {
+	s := &CreateUser{IfNotExists: p.Accept("IF", "NOT", "EXISTS"), User: p.user()}
+	if p.Accept("IDENTIFIED") {
 		pw := p.identified()
 		s.Password = &pw
 	}
-	if p.accept("DEFAULT", "ROLE") {
+	if p.Accept("DEFAULT", "ROLE") {
 		s.Roles = p.roles()
 	}
 	s.Options = p.userOptions()
@@ -62,22 +62,22 @@ func (p *parser) createUser() Statement {
 
 // identified reads what follows IDENTIFIED: BY [PASSWORD] 'text'.
 func (p *parser) identified() Password {
-	if p.accept("WITH") {
+	if p.Accept("WITH") {
 		p.nameOrString()
-		if !p.isWord("BY") {
-			p.expect("AS")
-			return Password{Text: p.str(), Hashed: true}
+		if !p.IsWord("BY") {
+			p.Expect("AS")
+			return Password{Text: p.Str(), Hashed: true}
 		}
 	}
-	p.expect("BY")
-	hashed := p.accept("PASSWORD")
-	return Password{Text: p.str(), Hashed: hashed}
+	p.Expect("BY")
+	hashed := p.Accept("PASSWORD")
+	return Password{Text: p.Str(), Hashed: hashed}
 }
 
 // alterUser reads what follows ALTER USER.
 func (p *parser) alterUser() Statement {
-	s := &AlterUser{IfExists: p.accept("IF", "EXISTS"), User: p.userOrMe()}
-	if p.accept("IDENTIFIED") {
+	s := &AlterUser{IfExists: p.Accept("IF", "EXISTS"), User: p.userOrMe()}
+	if p.Accept("IDENTIFIED") {
 		s.Password = new(p.identified())
 	}
 	s.Options = p.userOptions()
@@ -94,19 +94,19 @@ func (p *parser) alterUser() Statement {
 // setPassword reads what follows SET PASSWORD.
 func (p *parser) setPassword() Statement {
 	s := &SetPassword{}
-	if p.accept("FOR") {
+	if p.Accept("FOR") {
 		s.User = p.userOrMe()
 	}
-	p.expectSign('=')
-	if p.accept("PASSWORD") {
-		p.expectSign('(')
-		s.Password.Text = p.str()
-		p.expectSign(')')
+	p.ExpectSign('=')
+	if p.Accept("PASSWORD") {
+		p.ExpectSign('(')
+		s.Password.Text = p.Str()
+		p.ExpectSign(')')
 		return s
 	}
 	// Without PASSWORD() Doris takes the hashed form; a plain text is one that
 	// has not its shape.
-	s.Password.Text = p.str()
+	s.Password.Text = p.Str()
 	s.Password.Hashed = isHash(s.Password.Text)
 	return s
 }
@@ -119,7 +119,7 @@ func isHash(s string) bool {
 // roles reads a list of role names.
 func (p *parser) roles() []string {
 	out := []string{p.nameOrString()}
-	for p.acceptSign(',') {
+	for p.AcceptSign(',') {
 		out = append(out, p.nameOrString())
 	}
 	return out
@@ -127,34 +127,34 @@ func (p *parser) roles() []string {
 
 // grant reads what follows GRANT or REVOKE: privileges, or roles if there is no ON.
 func (p *parser) grant(revoke bool) Statement {
-	start := p.lex.Pos
+	start := p.Pos
 	s := &Grant{Revoke: revoke, Privileges: []string{p.privilege()}}
-	for p.acceptSign(',') {
+	for p.AcceptSign(',') {
 		s.Privileges = append(s.Privileges, p.privilege())
 	}
-	if !p.accept("ON") {
+	if !p.Accept("ON") {
 		if s.Privileges[0] == "ALL" {
-			p.wrong(p.peek(), "ON")
+			p.Wrong(p.Peek(), "ON")
 		}
-		p.lex.Pos = start
+		p.Pos = start
 		r := &GrantRoles{Revoke: revoke, Roles: p.roles()}
 		p.grantee(revoke)
 		r.User = p.user()
 		return r
 	}
-	s.Resource = len(s.Privileges) == 1 && s.Privileges[0] == "USAGE_PRIV" && p.accept("RESOURCE")
+	s.Resource = len(s.Privileges) == 1 && s.Privileges[0] == "USAGE_PRIV" && p.Accept("RESOURCE")
 	if !s.Resource {
 		s.On = p.scope()
-	} else if !p.acceptSign('*') {
+	} else if !p.AcceptSign('*') {
 		p.nameOrString()
 	}
 	p.grantee(revoke)
-	if s.Role = p.accept("ROLE"); s.Role {
+	if s.Role = p.Accept("ROLE"); s.Role {
 		s.User = UserName{Name: p.nameOrString()}
 	} else {
 		s.User = p.user()
 	}
-	if !revoke && p.accept("WITH", "GRANT", "OPTION") {
+	if !revoke && p.Accept("WITH", "GRANT", "OPTION") {
 		s.Privileges = append(s.Privileges, "GRANT OPTION")
 	}
 	return s
@@ -162,19 +162,19 @@ func (p *parser) grant(revoke bool) Statement {
 
 func (p *parser) grantee(revoke bool) {
 	if revoke {
-		p.expect("FROM")
+		p.Expect("FROM")
 	} else {
-		p.expect("TO")
+		p.Expect("TO")
 	}
 }
 
 // privilege reads the words of one privilege.
 func (p *parser) privilege() string {
 	words := []string{strings.ToUpper(p.nameOrString())}
-	for p.peek().Kind == token.Word && !p.isWord("ON", "TO", "FROM") {
-		words = append(words, strings.ToUpper(p.name()))
+	for p.Peek().Kind == token.Word && !p.IsWord("ON", "TO", "FROM") {
+		words = append(words, strings.ToUpper(p.Name()))
 	}
-	if p.isSign('(') {
+	if p.IsSign('(') {
 		p.unsupported("GRANT on columns")
 	}
 	if words[0] == "ALL" {
@@ -185,18 +185,18 @@ func (p *parser) privilege() string {
 
 // scope reads what ON names: *.*, db, db.* or db.t, also with the catalog.
 func (p *parser) scope() TableName {
-	if w := p.acceptOne("RESOURCE", "WORKLOAD", "CLUSTER", "COMPUTE", "STORAGE", "STAGE"); w != "" {
+	if w := p.AcceptOne("RESOURCE", "WORKLOAD", "CLUSTER", "COMPUTE", "STORAGE", "STAGE"); w != "" {
 		p.unsupported("GRANT ON " + w)
 	}
 	var parts []string
 	for {
-		if p.acceptSign('*') {
+		if p.AcceptSign('*') {
 			parts = append(parts, "")
 		} else {
 			// MySQL takes a pattern for the database, where clients escape the underscore.
 			parts = append(parts, strings.ReplaceAll(p.nameOrString(), `\_`, "_"))
 		}
-		if !p.acceptSign('.') {
+		if !p.AcceptSign('.') {
 			break
 		}
 	}
@@ -210,7 +210,7 @@ func (p *parser) scope() TableName {
 		parts = parts[1:]
 	}
 	if len(parts) != 2 || parts[0] == "" && parts[1] != "" {
-		p.fail(doriserr.New(doriserr.Analysis, "Privilege object name should be db, db.tbl or ctl.db.tbl"))
+		p.Fail(doriserr.New(doriserr.Analysis, "Privilege object name should be db, db.tbl or ctl.db.tbl"))
 	}
 	return TableName{DB: parts[0], Table: parts[1]}
 }

@@ -16,32 +16,32 @@ func (p *parser) userOptions() (options []meta.UserOption) {
 	for {
 		var o meta.UserOption
 		switch {
-		case p.accept("COMMENT"):
-			o.Kind, o.Text = meta.SetComment, p.str()
-		case p.accept("FAILED_LOGIN_ATTEMPTS"):
+		case p.Accept("COMMENT"):
+			o.Kind, o.Text = meta.SetComment, p.Str()
+		case p.Accept("FAILED_LOGIN_ATTEMPTS"):
 			o.Kind, o.Value = meta.SetAttempts, p.atMost("FAILED_LOGIN_ATTEMPTS", math.MaxInt16)
-		case p.accept("PASSWORD_LOCK_TIME", "UNBOUNDED"):
+		case p.Accept("PASSWORD_LOCK_TIME", "UNBOUNDED"):
 			o.Kind, o.Value = meta.SetLockSeconds, meta.Unlimited
-		case p.accept("PASSWORD_LOCK_TIME"):
+		case p.Accept("PASSWORD_LOCK_TIME"):
 			o.Kind, o.Value = meta.SetLockSeconds, p.secondsOfPeriod()
-		case p.accept("PASSWORD_HISTORY", "DEFAULT"):
+		case p.Accept("PASSWORD_HISTORY", "DEFAULT"):
 			o.Kind = meta.SetHistoryLength
-		case p.accept("PASSWORD_HISTORY"):
+		case p.Accept("PASSWORD_HISTORY"):
 			o.Kind, o.Value = meta.SetHistoryLength, cmp.Or(p.atMost("PASSWORD_HISTORY", meta.MaxPasswordHistory), meta.Unlimited)
-		case p.accept("PASSWORD_EXPIRE", "DEFAULT"):
+		case p.Accept("PASSWORD_EXPIRE", "DEFAULT"):
 			o.Kind = meta.SetLifetime
-		case p.accept("PASSWORD_EXPIRE", "NEVER"):
+		case p.Accept("PASSWORD_EXPIRE", "NEVER"):
 			o.Kind, o.Value = meta.SetLifetime, meta.Unlimited
-		case p.accept("PASSWORD_EXPIRE"):
-			p.expect("INTERVAL")
+		case p.Accept("PASSWORD_EXPIRE"):
+			p.Expect("INTERVAL")
 			o.Kind, o.Value = meta.SetLifetime, cmp.Or(p.secondsOfPeriod(), meta.Unlimited)
-		case p.accept("ACCOUNT_LOCK"), p.accept("ACCOUNT", "LOCK"):
+		case p.Accept("ACCOUNT_LOCK"), p.Accept("ACCOUNT", "LOCK"):
 			o.Kind, o.Value = meta.SetLocked, 1
-		case p.accept("ACCOUNT_UNLOCK"), p.accept("ACCOUNT", "UNLOCK"):
+		case p.Accept("ACCOUNT_UNLOCK"), p.Accept("ACCOUNT", "UNLOCK"):
 			o.Kind = meta.SetLocked
 		default:
 			// By name alone: what a password with a quote in it leaves behind is no option.
-			if w := p.acceptOne("PASSWORD_REUSE", "PASSWORD", "REQUIRE", "WITH"); w != "" {
+			if w := p.AcceptOne("PASSWORD_REUSE", "PASSWORD", "REQUIRE", "WITH"); w != "" {
 				p.unsupported("user option " + w)
 			}
 			return options
@@ -53,7 +53,7 @@ func (p *parser) userOptions() (options []meta.UserOption) {
 func (p *parser) atMost(option string, most int64) int64 {
 	n := p.integer()
 	if n > most {
-		p.fail(doriserr.New(doriserr.Analysis, "%s must be between 0 and %d", option, most))
+		p.Fail(doriserr.New(doriserr.Analysis, "%s must be between 0 and %d", option, most))
 	}
 	return n
 }
@@ -61,7 +61,7 @@ func (p *parser) atMost(option string, most int64) int64 {
 // secondsOfPeriod reads a number and its unit. Without a unit it counts days, as in MySQL.
 func (p *parser) secondsOfPeriod() int64 {
 	n := int64(p.small())
-	switch p.acceptOne("SECOND", "HOUR", "DAY") {
+	switch p.AcceptOne("SECOND", "HOUR", "DAY") {
 	case "SECOND":
 		return n
 	case "HOUR":
@@ -85,12 +85,12 @@ var (
 // setProperty reads what follows SET PROPERTY.
 func (p *parser) setProperty() Statement {
 	s := &AlterUser{Properties: true}
-	if p.accept("FOR") {
+	if p.Accept("FOR") {
 		s.User = p.userOrMe()
 	}
-	for more := true; more; more = p.acceptSign(',') {
+	for more := true; more; more = p.AcceptSign(',') {
 		key := strings.ToLower(p.nameOrString())
-		p.expectSign('=')
+		p.ExpectSign('=')
 		text := p.propertyValue()
 		n, err := strconv.ParseInt(text, 10, 32)
 		kind, known := userProperties[key]
@@ -98,13 +98,13 @@ func (p *parser) setProperty() Statement {
 		case slices.Contains(otherUserProperties, family) && (text == "" || n == -1 || strings.EqualFold(text, userDefaults[key])):
 			continue // what scripts copy from Doris' SHOW PROPERTY, and what is true here
 		case slices.Contains(otherUserProperties, family):
-			p.fail(doriserr.New(doriserr.Unsupported, "user property %.64s is not supported: only max_user_connections, query_timeout and insert_timeout are", key))
+			p.Fail(doriserr.New(doriserr.Unsupported, "user property %.64s is not supported: only max_user_connections, query_timeout and insert_timeout are", key))
 		case !known:
-			p.fail(doriserr.New(doriserr.Analysis, "Unknown user property(%.64s)", key))
+			p.Fail(doriserr.New(doriserr.Analysis, "Unknown user property(%.64s)", key))
 		case err != nil:
-			p.fail(doriserr.New(doriserr.Analysis, "%s is not number", key))
+			p.Fail(doriserr.New(doriserr.Analysis, "%s is not number", key))
 		case n < -1, n == 0 && kind == meta.SetMaxConnections:
-			p.fail(doriserr.New(doriserr.Analysis, "%s is not valid, must be at least 1, or -1 for no limit", key))
+			p.Fail(doriserr.New(doriserr.Analysis, "%s is not valid, must be at least 1, or -1 for no limit", key))
 		}
 		s.Options = append(s.Options, meta.UserOption{Kind: kind, Value: max(n, 0)})
 	}

@@ -43,34 +43,34 @@ type DropView struct {
 }
 
 // isView reports whether a view follows CREATE or ALTER.
-func (p *parser) isView() bool { return p.isWord("VIEW", "ALGORITHM", "DEFINER", "SQL") }
+func (p *parser) isView() bool { return p.IsWord("VIEW", "ALGORITHM", "DEFINER", "SQL") }
 
 // putView reads what follows CREATE [OR REPLACE] or ALTER.
 func (p *parser) putView(mode meta.ViewMode) Statement {
 	s := &PutView{Dump: p.dump}
 	p.viewOptions(s)
 	p.refuseFeature()
-	p.expect("VIEW")
+	p.Expect("VIEW")
 	p.viewHead(s, mode)
-	p.expect("AS")
+	p.Expect("AS")
 	s.Query = p.viewQuery(s)
 	return s
 }
 
 // viewHead reads the name, the columns and the comment.
 func (p *parser) viewHead(s *PutView, mode meta.ViewMode) {
-	if p.accept("IF", "NOT", "EXISTS") {
+	if p.Accept("IF", "NOT", "EXISTS") {
 		if mode != meta.CreateView {
-			p.fail(analysis("IF NOT EXISTS cannot be combined with OR REPLACE or ALTER"))
+			p.Fail(analysis("IF NOT EXISTS cannot be combined with OR REPLACE or ALTER"))
 		}
 		mode = meta.CreateViewIfNotExists
 	}
 	s.Name, s.Mode = p.table(), mode
-	if p.acceptSign('(') {
-		for more := true; more; more = p.acceptSign(',') {
-			s.Columns = append(s.Columns, meta.Column{Name: p.name(), Comment: p.optionalComment()})
+	if p.AcceptSign('(') {
+		for more := true; more; more = p.AcceptSign(',') {
+			s.Columns = append(s.Columns, meta.Column{Name: p.Name(), Comment: p.optionalComment()})
 		}
-		p.expectSign(')')
+		p.ExpectSign(')')
 	}
 	s.Comment = p.optionalComment()
 }
@@ -78,25 +78,25 @@ func (p *parser) viewHead(s *PutView, mode meta.ViewMode) {
 // viewOptions reads what MySQL's dumps put in front of VIEW. The definer is always the
 // user who sends the statement.
 func (p *parser) viewOptions(s *PutView) {
-	if p.accept("ALGORITHM") {
-		p.expectSign('=')
-		if p.acceptOne("UNDEFINED", "MERGE", "TEMPTABLE") == "" {
-			p.wrong(p.peek(), "{'MERGE', 'TEMPTABLE', 'UNDEFINED'}")
+	if p.Accept("ALGORITHM") {
+		p.ExpectSign('=')
+		if p.AcceptOne("UNDEFINED", "MERGE", "TEMPTABLE") == "" {
+			p.Wrong(p.Peek(), "{'MERGE', 'TEMPTABLE', 'UNDEFINED'}")
 		}
 	}
-	if p.accept("DEFINER") {
-		p.expectSign('=')
+	if p.Accept("DEFINER") {
+		p.ExpectSign('=')
 		p.userOrMe()
 	}
-	if p.accept("SQL", "SECURITY", "INVOKER") {
+	if p.Accept("SQL", "SECURITY", "INVOKER") {
 		p.lack(&s.Lost, "SQL SECURITY INVOKER", "whoever may read the view needs no privilege on its tables")
 	}
-	p.accept("SQL", "SECURITY", "DEFINER")
+	p.Accept("SQL", "SECURITY", "DEFINER")
 }
 
 func (p *parser) optionalComment() string {
-	if p.accept("COMMENT") {
-		return p.str()
+	if p.Accept("COMMENT") {
+		return p.Str()
 	}
 	return ""
 }
@@ -104,17 +104,17 @@ func (p *parser) optionalComment() string {
 // viewQuery reads a query as text that means the same in every session. Comments go,
 // because dumps wrap the whole definition in one.
 func (p *parser) viewQuery(s *PutView) string {
-	if token.Classify(p.lex.Src[p.lex.Pos:]) != token.Query || p.atEnd() {
-		p.wrong(p.peek(), "a query")
+	if token.Classify(p.Src[p.Pos:]) != token.Query || p.atEnd() {
+		p.Wrong(p.Peek(), "a query")
 	}
 	var text []byte
-	for end := p.peek().Pos; !p.atEnd() && !p.atProperties(); end = p.lex.Pos {
-		if p.accept("WITH", "CHECK", "OPTION") || p.accept("WITH", "CASCADED", "CHECK", "OPTION") || p.accept("WITH", "LOCAL", "CHECK", "OPTION") {
+	for end := p.Peek().Pos; !p.atEnd() && !p.atProperties(); end = p.Pos {
+		if p.Accept("WITH", "CHECK", "OPTION") || p.Accept("WITH", "CASCADED", "CHECK", "OPTION") || p.Accept("WITH", "LOCAL", "CHECK", "OPTION") {
 			p.lack(&s.Lost, "WITH CHECK OPTION", "no view can be written to")
 			break
 		}
-		t := p.next()
-		gap, word := p.lex.Src[end:t.Pos], p.text(t)
+		t := p.Next()
+		gap, word := p.Src[end:t.Pos], p.Text(t)
 		if len(bytes.TrimSpace(gap)) > 0 {
 			gap = []byte(" ")
 			if bytes.HasSuffix(text, []byte("--")) { // a blank would make a comment of the two signs
@@ -123,10 +123,10 @@ func (p *parser) viewQuery(s *PutView) string {
 		}
 		switch {
 		case t.Kind == token.Unterminated:
-			p.wrong(t, "<EOF>")
+			p.Wrong(t, "<EOF>")
 		case t.Kind == token.UserVar, t.Kind == token.Param:
-			p.fail(analysis("View's SELECT contains a variable or parameter: %s", token.Shown(word)))
-		case t.Kind == token.String && p.lex.NoBackslash:
+			p.Fail(analysis("View's SELECT contains a variable or parameter: %s", token.Shown(word)))
+		case t.Kind == token.String && p.NoBackslash:
 			word = token.AppendString(nil, token.Unquote(nil, word, true), false)
 		}
 		text = append(append(text, gap...), word...)
@@ -137,8 +137,8 @@ func (p *parser) viewQuery(s *PutView) string {
 // atProperties reports whether a PROPERTIES clause comes next, which ends the view's query. A column or an
 // alias may also be called "properties", so the word counts only if "(" and a string follow it.
 func (p *parser) atProperties() bool {
-	ahead := p.lex
-	return ahead.Next().IsWord(ahead.Src, "PROPERTIES") && ahead.Next().Is(ahead.Src, '(') && ahead.Next().Kind == token.String
+	ahead := *p
+	return ahead.Accept("PROPERTIES") && ahead.AcceptSign('(') && ahead.Peek().Kind == token.String
 }
 
 // Build checks the statement against the columns of its query and makes the view.

@@ -1,7 +1,7 @@
 // Package token splits SQL text into tokens, classifies statements and finds
 // where one statement of a packet ends and the next begins.
 //
-// It works on the bytes of the packet. Start with Lexer.Next, on which all parsers are built. A client's text
+// It works on the bytes of the packet. Start with Lexer.Next, on which all parsers are built, most by way of Parser. A client's text
 // first goes through Normalize, which decides what -- means (dashes.go). secret.go masks a text for logs.
 //
 // Invariants, each with the test that breaks without it:
