@@ -99,220 +99,145 @@ func (h *Header) Query(sql []byte, noBackslash bool) (q syntax.Query, end int, e
 }
 
 func parseHeader(l token.Lexer) (Header, error) {
-	p := headerParser{lex: l}
-	if err := p.start(); err != nil {
+	p := headerParser{Lexer: l}
+	if err := token.Try(p.header); err != nil {
 		return Header{}, err
 	}
-	for {
-		done, err := p.clause()
-		if err != nil {
-			return Header{}, err
-		}
-		if done {
-			return p.h, nil
-		}
-	}
+	return p.h, nil
 }
 
 type headerParser struct {
-	lex token.Lexer
-	h   Header
+	token.Parser
+	h Header
 }
 
-func (p *headerParser) next() token.Token { return p.lex.Next() }
-
-func (p *headerParser) is(t token.Token, word string) bool { return t.IsWord(p.lex.Src, word) }
-
-func (p *headerParser) wrong(t token.Token, expecting string) error {
-	return token.SyntaxError(p.lex.Src, t, expecting)
-}
-
-// start reads INSERT [IGNORE] or REPLACE, INTO or OVERWRITE, [TABLE], and the name.
-func (p *headerParser) start() error {
-	t := p.next()
-	for t.Is(p.lex.Src, ';') {
-		t = p.next()
+// header reads INSERT [IGNORE] or REPLACE, INTO or OVERWRITE, [TABLE], the name, and the clauses.
+func (p *headerParser) header() {
+	for p.AcceptSign(';') {
 	}
-	if p.h.Replace = p.is(t, "REPLACE"); !p.h.Replace && !p.is(t, "INSERT") {
-		return p.wrong(t, "INSERT")
+	p.h.Replace = p.Accept("REPLACE")
+	if !p.h.Replace {
+		p.Expect("INSERT")
+		p.h.Ignore = p.Accept("IGNORE")
 	}
-	t = p.next()
-	if p.h.Ignore = !p.h.Replace && p.is(t, "IGNORE"); p.h.Ignore {
-		t = p.next()
-	}
-	switch {
-	case p.is(t, "OVERWRITE"):
-		p.h.Overwrite = true
-	case !p.is(t, "INTO"):
-		return p.wrong(t, "{'INTO', 'OVERWRITE'}")
+	p.h.Overwrite = p.Accept("OVERWRITE")
+	if !p.h.Overwrite && !p.Accept("INTO") {
+		p.Wrong(p.Peek(), "{'INTO', 'OVERWRITE'}")
 	}
 	p.skipTable()
-	return p.table()
+	p.table()
+	for p.h.ValuesPos == 0 {
+		p.clause()
+	}
 }
 
 // skipTable passes over the noise word TABLE unless it is the table's name.
 func (p *headerParser) skipTable() {
-	at := p.lex.Pos
-	if t := p.next(); p.is(t, "TABLE") {
-		if t = p.lex.Peek(); t.Kind == token.Quoted || t.Kind == token.Word && !p.is(t, "VALUES") && !p.is(t, "VALUE") {
-			return
-		}
+	at := p.Pos
+	if !p.Accept("TABLE") {
+		return
 	}
-	p.lex.Pos = at
-}
-
-func (p *headerParser) name() (string, error) {
-	t := p.next()
-	if t.Kind != token.Word && t.Kind != token.Quoted {
-		return "", p.wrong(t, "identifier")
+	if k := p.Peek().Kind; k != token.Quoted && k != token.Word || p.IsWord("VALUES", "VALUE") {
+		p.Pos = at
 	}
-	return token.Name(p.lex.Src[t.Pos:t.End]), nil
 }
 
 // table reads [catalog.][db.]table.
-func (p *headerParser) table() error {
-	var parts []string
-	for {
-		n, err := p.name()
-		if err != nil {
-			return err
-		}
-		parts = append(parts, n)
-		t := p.lex.Peek()
-		if !t.Is(p.lex.Src, '.') {
-			break
-		}
-		if p.next(); len(parts) == 3 {
-			return p.wrong(t, "VALUES")
-		}
+func (p *headerParser) table() {
+	parts := []string{p.Name()}
+	for len(parts) < 3 && p.AcceptSign('.') {
+		parts = append(parts, p.Name())
+	}
+	if p.IsSign('.') {
+		p.Wrong(p.Peek(), "VALUES")
 	}
 	p.h.Table = parts[len(parts)-1]
 	if len(parts) > 1 {
 		p.h.DB = parts[len(parts)-2]
 	}
 	if len(parts) == 3 && parts[0] != "internal" {
-		return doriserr.New(doriserr.Unsupported, "catalog %s is not supported, the only catalog is internal", parts[0])
+		p.Fail(doriserr.New(doriserr.Unsupported, "catalog %s is not supported, the only catalog is internal", parts[0]))
 	}
-	return nil
 }
 
-// clause reads one of the clauses after the table; done says that the values
-// or the query were reached.
-func (p *headerParser) clause() (done bool, err error) {
-	t := p.next()
-	switch {
-	case p.is(t, "VALUES"), p.is(t, "VALUE"):
+// clause reads one of the clauses after the table. It sets ValuesPos once it has reached the values or the query.
+func (p *headerParser) clause() {
+	switch t := p.Peek(); {
+	case p.AcceptOne("VALUES", "VALUE") != "":
 		p.h.ValuesPos = t.End
-		return true, nil
-	case p.is(t, "SET") && p.h.Columns == nil:
+	case p.h.Columns == nil && p.Accept("SET"):
 		p.h.Set, p.h.ValuesPos = true, t.Pos
-		return true, nil
-	case p.is(t, "SELECT"):
-		return p.query(t)
-	case t.Is(p.lex.Src, '('):
-		n := p.lex.Peek()
-		if p.h.Columns != nil || p.is(n, "SELECT") || p.is(n, "WITH") || n.Is(p.lex.Src, '(') {
-			return p.query(t)
+	case p.AcceptSign('('):
+		if p.h.Columns != nil || p.IsWord("SELECT", "WITH") || p.IsSign('(') {
+			p.query(t)
+		} else {
+			p.h.Columns = p.names()
 		}
-		p.h.Columns, err = p.names()
-		return false, err
-	case p.is(t, "WITH"):
-		return p.with(t)
-	case p.is(t, "TEMPORARY"), p.is(t, "PARTITION"), p.is(t, "PARTITIONS"):
-		return false, p.partitions(t)
-	case t.Is(p.lex.Src, '['):
-		return false, p.hint()
+	case p.Accept("WITH", "LABEL"):
+		p.label(t)
+	case p.IsWord("SELECT", "WITH"):
+		p.query(t)
+	case p.IsWord("TEMPORARY", "PARTITION", "PARTITIONS"):
+		p.partitions()
+	case p.AcceptSign('['):
+		p.hint()
+	default:
+		p.Wrong(t, "{'(', 'PARTITION', 'SELECT', 'VALUES', 'WITH'}")
 	}
-	return false, p.wrong(t, "{'(', 'PARTITION', 'SELECT', 'VALUES', 'WITH'}")
 }
 
-func (p *headerParser) query(t token.Token) (bool, error) {
-	p.h.Select, p.h.ValuesPos = true, t.Pos
-	return true, nil
-}
+func (p *headerParser) query(start token.Token) { p.h.Select, p.h.ValuesPos = true, start.Pos }
 
-// with reads WITH LABEL name; a common table expression starts the query.
-func (p *headerParser) with(t token.Token) (done bool, err error) {
-	if !p.is(p.lex.Peek(), "LABEL") {
-		return p.query(t)
-	}
-	p.next()
-	n := p.next()
+// label reads what follows WITH LABEL. A common table expression of that name starts the query.
+func (p *headerParser) label(with token.Token) {
 	switch {
-	case p.is(n, "AS"), n.Is(p.lex.Src, '('):
-		return p.query(t)
-	case n.Kind != token.Word && n.Kind != token.Quoted && n.Kind != token.String:
-		return false, p.wrong(n, "identifier")
+	case p.IsWord("AS"), p.IsSign('('):
+		p.query(with)
+	case p.Peek().Kind == token.String:
+		p.h.Label = token.Name(p.Text(p.Next()))
+	default:
+		p.h.Label = p.Name()
 	}
-	p.h.Label = token.Name(p.lex.Src[n.Pos:n.End])
-	return false, nil
 }
 
-func (p *headerParser) partitions(t token.Token) (err error) {
-	if p.h.Temporary || p.h.Detect || p.is(t, "TEMPORARY") && p.h.Partitions != nil {
-		return p.wrong(t, "{'(', 'SELECT', 'VALUES', 'WITH'}")
+func (p *headerParser) partitions() {
+	if p.h.Temporary || p.h.Detect || p.IsWord("TEMPORARY") && p.h.Partitions != nil {
+		p.Wrong(p.Peek(), "{'(', 'SELECT', 'VALUES', 'WITH'}")
 	}
-	if p.h.Temporary = p.is(t, "TEMPORARY"); p.h.Temporary {
-		if t = p.next(); !p.is(t, "PARTITION") && !p.is(t, "PARTITIONS") {
-			return p.wrong(t, "'PARTITION'")
-		}
-		if p.h.Overwrite {
-			return doriserr.New(doriserr.Unsupported, "INSERT OVERWRITE of a temporary partition is not supported: drop it and add it again")
-		}
+	p.h.Temporary = p.Accept("TEMPORARY")
+	switch {
+	case p.AcceptOne("PARTITION", "PARTITIONS") == "":
+		p.Wrong(p.Peek(), "'PARTITION'")
+	case p.h.Temporary && p.h.Overwrite:
+		p.Fail(doriserr.New(doriserr.Unsupported, "INSERT OVERWRITE of a temporary partition is not supported: drop it and add it again"))
+	case !p.AcceptSign('('):
+		p.h.Partitions = append(p.h.Partitions, p.Name())
+	case p.h.Overwrite && p.h.Partitions == nil && p.AcceptSign('*'):
+		p.h.Detect = true
+		p.ExpectSign(')')
+	case p.IsSign(')') && (p.h.Overwrite || p.h.Temporary): // it would stand for all
+		p.Wrong(p.Peek(), "identifier")
+	default:
+		p.h.Partitions = p.names()
 	}
-	n := p.next()
-	if !n.Is(p.lex.Src, '(') {
-		if n.Kind != token.Word && n.Kind != token.Quoted {
-			return p.wrong(n, "identifier")
-		}
-		p.h.Partitions = append(p.h.Partitions, token.Name(p.lex.Src[n.Pos:n.End]))
-		return nil
-	}
-	switch n = p.lex.Peek(); {
-	case n.Is(p.lex.Src, '*') && p.h.Overwrite && p.h.Partitions == nil:
-		p.next()
-		if p.h.Detect, n = true, p.next(); !n.Is(p.lex.Src, ')') {
-			return p.wrong(n, "')'")
-		}
-		return nil
-	case n.Is(p.lex.Src, ')') && (p.h.Overwrite || p.h.Temporary): // it would stand for all
-		return p.wrong(n, "identifier")
-	}
-	p.h.Partitions, err = p.names()
-	return err
 }
 
 // names reads name, ... ) after its opening parenthesis.
-func (p *headerParser) names() ([]string, error) {
-	var names []string
-	if p.lex.Peek().Is(p.lex.Src, ')') {
-		p.next()
-		return nil, nil
+func (p *headerParser) names() (names []string) {
+	for more := !p.IsSign(')'); more; more = p.AcceptSign(',') {
+		names = append(names, p.Name())
 	}
-	for {
-		n, err := p.name()
-		if err != nil {
-			return nil, err
-		}
-		names = append(names, n)
-		switch t := p.next(); {
-		case t.Is(p.lex.Src, ')'):
-			return names, nil
-		case !t.Is(p.lex.Src, ','):
-			return nil, p.wrong(t, "{')', ','}")
-		}
+	if !p.AcceptSign(')') {
+		p.Wrong(p.Peek(), "{')', ','}")
 	}
+	return names
 }
 
 // hint passes over a plan hint such as [SHUFFLE].
-func (p *headerParser) hint() error {
-	for {
-		t := p.next()
-		switch {
-		case t.Is(p.lex.Src, ']'):
-			return nil
-		case t.Kind == token.EOF, t.Kind == token.Unterminated:
-			return p.wrong(t, "']'")
+func (p *headerParser) hint() {
+	for !p.AcceptSign(']') {
+		if t := p.Next(); t.Kind == token.EOF || t.Kind == token.Unterminated {
+			p.Wrong(t, "']'")
 		}
 	}
 }

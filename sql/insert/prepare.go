@@ -55,11 +55,14 @@ func Prepare(sql []byte, noBackslash bool) (*Prepared, error) {
 		p.Params, err = CountParams(sql, noBackslash)
 		return p, err
 	}
-	r := rowReader{lex: token.Lexer{Src: p.SQL, Pos: h.ValuesPos, NoBackslash: noBackslash}, p: p}
-	if err := r.rows(); err != nil {
+	r := rowReader{Src: p.SQL, Pos: h.ValuesPos, NoBackslash: noBackslash, p: p}
+	if err := token.Try(r.rows); err != nil {
 		return nil, err
 	}
-	return p, nil
+	if p.Upsert {
+		p.Params, err = CountParams(sql, noBackslash)
+	}
+	return p, err
 }
 
 // Check compares the statement with the table it writes to.
@@ -73,72 +76,46 @@ func (p *Prepared) Check(t *Target) error {
 
 // rowReader goes over the values of a statement without a target.
 type rowReader struct {
-	lex token.Lexer
-	p   *Prepared
+	token.Parser
+	p *Prepared
 }
 
-func (r *rowReader) wrong(t token.Token, expecting string) error {
-	return token.SyntaxError(r.lex.Src, t, expecting)
-}
-
-func (r *rowReader) rows() error {
-	src := r.lex.Src
-	for {
-		if t := r.lex.Next(); !t.Is(src, '(') {
-			return r.wrong(t, "'('")
-		}
-		width, err := r.row()
-		if err != nil {
-			return err
-		}
+func (r *rowReader) rows() {
+	for more := true; more; more = r.AcceptSign(',') {
+		width := r.row()
 		r.p.Rows++
 		if r.p.Rows == 1 {
 			r.p.Width = width
 		}
 		if width != r.p.Width {
-			return doriserr.New(doriserr.ColumnCount, "Column count doesn't match value count at row %d", r.p.Rows)
+			r.Fail(doriserr.New(doriserr.ColumnCount, "Column count doesn't match value count at row %d", r.p.Rows))
 		}
-		switch t := r.lex.Next(); {
-		case t.Is(src, ','):
-		case t.Kind == token.EOF:
-			return nil
-		case t.Is(src, ';') && token.OnlyBlank(src[t.End:]):
-			return nil
-		case startsUpsert(src, t):
-			r.p.Upsert = true
-			r.p.Params, err = CountParams(src, r.lex.NoBackslash)
-			return err
-		default:
-			return r.wrong(t, "{<EOF>, ','}")
-		}
+	}
+	r.p.Upsert = startsUpsert(r.Src, r.Peek())
+	if !r.p.Upsert && !token.OnlyBlank(r.Src[r.Pos:]) {
+		r.Wrong(r.Peek(), "{<EOF>, ','}")
 	}
 }
 
-// row reads the values of a row and counts them.
-func (r *rowReader) row() (width int, err error) {
-	if r.lex.Peek().Is(r.lex.Src, ')') {
-		r.lex.Next()
-		return 0, nil
+// row reads a row and counts its values.
+func (r *rowReader) row() (width int) {
+	r.ExpectSign('(')
+	for more := !r.AcceptSign(')'); more; more = r.value() {
+		width++
 	}
-	for width = 1; ; width++ {
-		last, err := r.value()
-		if err != nil || last {
-			return width, err
-		}
-	}
+	return width
 }
 
-// value reads one value and the sign after it; last says that it closed the
-// row.
-func (r *rowReader) value() (last bool, err error) {
-	src := r.lex.Src
+// value reads one value and the sign after it, and reports whether another value follows.
+func (r *rowReader) value() (more bool) {
+	src := r.Src
 	for depth, first := 0, true; ; first = false {
-		switch t := r.lex.Next(); {
+		switch t := r.Next(); {
 		case t.Kind == token.EOF, t.Kind == token.Unterminated, t.Is(src, ';'):
-			return false, r.wrong(t, "{')', ','}")
+			r.Wrong(t, "{')', ','}")
 		case t.Kind == token.Param:
 			if r.p.Params++; r.p.Params > MaxParams {
-				return false, tooManyParams()
+				r.Fail(tooManyParams())
 			}
 		case t.Opens(src):
 			depth++
@@ -146,9 +123,9 @@ func (r *rowReader) value() (last bool, err error) {
 			depth--
 		case depth == 0 && (t.Is(src, ')') || t.Is(src, ',')):
 			if first {
-				return false, r.wrong(t, "expression")
+				r.Wrong(t, "expression")
 			}
-			return t.Is(src, ')'), nil
+			return t.Is(src, ',')
 		}
 	}
 }
