@@ -1,7 +1,6 @@
 package httpstream
 
 import (
-	"slices"
 	"strings"
 
 	"dorisgo/doriserr"
@@ -48,88 +47,76 @@ func Parse(sql string) (*Statement, error) {
 	case h.DB == "":
 		return nil, doriserr.New(doriserr.Analysis, "parse db and tb with wrong sql:%s", sql)
 	}
-	p := &parser{lex: token.Lexer{Src: src, Pos: h.ValuesPos}, seen: map[string]bool{}}
+	p := &parser{Src: src, Pos: h.ValuesPos, seen: map[string]bool{}}
 	p.s = Statement{
 		DB: h.DB, Table: h.Table, Label: h.Label, Columns: h.Columns, Partitions: h.Partitions, Temporary: h.Temporary, Properties: map[string]string{},
 	}
-	for _, step := range []func() error{p.items, p.source, p.where} {
-		if err := step(); err != nil {
-			return nil, err
-		}
+	if err := token.Try(p.query); err != nil {
+		return nil, err
 	}
 	return &p.s, nil
 }
 
 type parser struct {
-	lex  token.Lexer
+	token.Parser
 	s    Statement
 	seen map[string]bool
 }
 
-func (p *parser) wrong(t token.Token, expecting string) error {
-	return token.SyntaxError(p.lex.Src, t, expecting)
+func (p *parser) query() {
+	p.items()
+	p.source()
+	p.where()
 }
 
 // items reads SELECT, its list and FROM.
-func (p *parser) items() error {
-	if t := p.lex.Next(); !t.IsWord(p.lex.Src, "SELECT") {
-		return p.wrong(t, "SELECT")
-	}
-	for {
-		item, err := p.expression("an expression")
-		if err != nil {
-			return err
-		}
+func (p *parser) items() {
+	p.Expect("SELECT")
+	for more := true; more; more = p.AcceptSign(',') {
+		item := p.expression("an expression")
 		p.s.Items, p.s.Star = append(p.s.Items, item), p.s.Star || item == "*"
-		t := p.lex.Next()
-		if t.IsWord(p.lex.Src, "AS") {
-			p.lex.Next()
-			t = p.lex.Next()
+		if p.Accept("AS") {
+			p.Next()
 		}
-		switch {
-		case p.s.Star && len(p.s.Items) > 1:
-			return doriserr.New(doriserr.Unsupported, "* beside other items is not supported by _http_stream")
-		case t.IsWord(p.lex.Src, "FROM"):
-			return nil
-		case !t.Is(p.lex.Src, ','):
-			return p.wrong(t, "FROM")
+		if p.s.Star && len(p.s.Items) > 1 {
+			p.Fail(doriserr.New(doriserr.Unsupported, "* beside other items is not supported by _http_stream"))
 		}
 	}
+	p.Expect("FROM")
 }
 
 // expression reads an item or the condition, and notes the names in it.
-func (p *parser) expression(what string) (string, error) {
-	src, ahead := p.lex.Src, p.lex
-	first, second := ahead.Next(), ahead.Peek()
-	ends := func(t token.Token) bool {
-		return t.Kind == token.EOF || t.Is(src, ';') || t.Is(src, ',') || t.IsWord(src, "AS") || t.IsWord(src, "FROM")
+func (p *parser) expression(what string) string {
+	atEnd := func() bool {
+		return p.Peek().Kind == token.EOF || p.IsSign(';') || p.IsSign(',') || p.IsWord("AS", "FROM")
 	}
-	switch text := string(src[first.Pos:first.End]); {
-	case ends(first):
-		return "", p.wrong(first, what)
+	if atEnd() {
+		p.Wrong(p.Peek(), what)
+	}
+	first := p.Next()
+	switch text := string(p.Text(first)); {
 	case text == "*":
-		p.lex = ahead
-		return text, nil
-	case first.Kind == token.Word && ends(second):
+		return text
+	case first.Kind == token.Word && atEnd():
 		// A field may be called as a reserved word is: key, say.
-		p.lex = ahead
-		p.name(text)
-		return text, nil
+		p.note(text)
+		return text
 	}
-	e, err := syntax.ReadExpr(&p.lex)
+	p.Pos = first.Pos
+	e, err := syntax.ReadExpr(&p.Lexer)
 	if err != nil {
-		return "", err
+		p.Fail(err)
 	}
 	syntax.Walk(e, func(n syntax.Node) bool {
 		if c, ok := n.(*syntax.Column); ok {
-			p.name(c.Name)
+			p.note(c.Name)
 		}
 		return true
 	})
-	return string(src[first.Pos:p.lex.Pos]), nil
+	return string(p.Src[first.Pos:p.Pos])
 }
 
-func (p *parser) name(name string) {
+func (p *parser) note(name string) {
 	if key := strings.ToLower(name); name != "" && !p.seen[key] {
 		p.seen[key] = true
 		p.s.Names = append(p.s.Names, name)
@@ -137,37 +124,29 @@ func (p *parser) name(name string) {
 }
 
 // source reads http_stream("property"="value", ...).
-func (p *parser) source() error {
-	src := p.lex.Src
-	if t := p.lex.Next(); !t.IsWord(src, "HTTP_STREAM") {
-		return p.wrong(t, "http_stream")
+func (p *parser) source() {
+	if !p.Accept("HTTP_STREAM") {
+		p.Wrong(p.Peek(), "http_stream")
 	}
-	t := p.lex.Next()
-	if !t.Is(src, '(') {
-		return p.wrong(t, "'('")
-	}
-	if p.lex.Peek().Is(src, ')') {
-		t = p.lex.Next()
-	}
-	for !t.Is(src, ')') {
-		key, equals, v := p.lex.Next(), p.lex.Next(), p.lex.Next()
-		switch t = p.lex.Next(); {
-		case key.Kind != token.String:
-			return p.wrong(key, "a string")
-		case !equals.Is(src, '='):
-			return p.wrong(equals, "'='")
-		case v.Kind != token.String:
-			return p.wrong(v, "a string")
-		case !t.Is(src, ',') && !t.Is(src, ')'):
-			return p.wrong(t, "{',', ')'}")
-		}
-		name := string(token.Unquote(nil, src[key.Pos:key.End], false))
+	p.ExpectSign('(')
+	for more := !p.IsSign(')'); more; more = p.AcceptSign(',') {
+		name := p.quoted()
+		p.ExpectSign('=')
 		if _, twice := p.s.Properties[strings.ToLower(name)]; twice {
-			return doriserr.New(doriserr.Analysis, "property %q of http_stream is given twice", name)
+			p.Fail(doriserr.New(doriserr.Analysis, "property %q of http_stream is given twice", name))
 		}
-		p.s.Properties[strings.ToLower(name)] = string(token.Unquote(nil, src[v.Pos:v.End], false))
+		p.s.Properties[strings.ToLower(name)] = p.quoted()
 	}
-	return nil
+	if !p.AcceptSign(')') {
+		p.Wrong(p.Peek(), "{',', ')'}")
+	}
+}
+
+func (p *parser) quoted() string {
+	if p.Peek().Kind != token.String {
+		p.Wrong(p.Peek(), "a string")
+	}
+	return p.Str()
 }
 
 // clauses are the words that may follow a source in a SELECT and not here.
@@ -175,28 +154,21 @@ var clauses = strings.Fields("GROUP ORDER LIMIT HAVING JOIN INNER LEFT RIGHT CRO
 
 // where reads an alias of the source, to which nothing may refer, the condition, and the end
 // of the statement.
-func (p *parser) where() (err error) {
-	src, t := p.lex.Src, p.lex.Next()
-	clause := func() int { return slices.IndexFunc(clauses, func(w string) bool { return t.IsWord(src, w) }) }
-	if t.IsWord(src, "AS") {
-		t = p.lex.Next()
-	}
-	if t.Kind == token.Quoted || t.Kind == token.Word && !t.IsWord(src, "WHERE") && clause() < 0 {
-		if t = p.lex.Next(); clause() >= 0 {
-			return p.wrong(t, "{'WHERE', <EOF>}")
+func (p *parser) where() {
+	p.Accept("AS")
+	if k := p.Peek().Kind; k == token.Quoted || k == token.Word && !p.IsWord("WHERE") && !p.IsWord(clauses...) {
+		p.Next()
+		if p.IsWord(clauses...) {
+			p.Wrong(p.Peek(), "{'WHERE', <EOF>}")
 		}
 	}
-	if t.IsWord(src, "WHERE") {
-		if p.s.Where, err = p.expression("a condition"); err != nil {
-			return err
-		}
-		t = p.lex.Next()
+	if p.Accept("WHERE") {
+		p.s.Where = p.expression("a condition")
 	}
-	switch {
-	case clause() >= 0:
-		return doriserr.New(doriserr.Unsupported, "%s is not supported by _http_stream", clauses[clause()])
-	case !token.OnlyBlank(src[t.Pos:]):
-		return p.wrong(t, "{'WHERE', <EOF>}")
+	if clause := p.AcceptOne(clauses...); clause != "" {
+		p.Fail(doriserr.New(doriserr.Unsupported, "%s is not supported by _http_stream", clause))
 	}
-	return nil
+	if !token.OnlyBlank(p.Src[p.Pos:]) {
+		p.Wrong(p.Peek(), "{'WHERE', <EOF>}")
+	}
 }
