@@ -12,16 +12,14 @@ func (p *parser) admin() Statement {
 	case p.Accept("SET", "FRONTEND"):
 		s := &AdminSetConfig{}
 		s.All = p.Accept("ALL")
-		if p.AcceptOne("CONFIG", "CONFIGS") == "" {
-			p.Wrong(p.Peek(), "CONFIG")
-		}
+		p.expectOne("CONFIG", "CONFIG", "CONFIGS")
 		s.Config = p.properties()
 		s.All = s.All || p.Accept("ALL")
 		return s
 	case p.Accept("SHOW"):
 		return p.show()
 	case p.Accept("CHECK", "TABLET"):
-		return p.checkTablets()
+		return &AdminCheckTablets{Tablets: listOf(p, p.tabletID), Properties: p.optionalProperties()}
 	case p.Accept("CLAIM", "RESOURCE"):
 		return &ColdStatement{Verb: "ADMIN CLAIM", Object: Resource, Name: p.nameOrString()}
 	case p.Accept("CLEAN", "TRASH"):
@@ -40,46 +38,21 @@ func (p *parser) admin() Statement {
 	case p.Accept("CANCEL", "REPAIR", "TABLE"):
 		return &AdminRepairTable{Name: p.table(), Partitions: p.partitionNames(), Cancel: true}
 	case p.Accept("SALVAGE", "TABLET"):
-		s := &AdminSalvageTablet{Tablet: p.tabletID()}
-		if p.Accept("PROPERTIES") {
-			s.Properties = p.properties()
-		}
-		return s
+		return &AdminSalvageTablet{Tablet: p.tabletID(), Properties: p.optionalProperties()}
 	}
 	p.refuse("ADMIN", "{'CHECK', 'CLEAN', 'SET', 'SHOW'}")
 	return nil
 }
 
 // backendList reads [ON "host:port" | ON ("host:port", ...)].
-func (p *parser) backendList() (names []string) {
+func (p *parser) backendList() []string {
 	if !p.Accept("ON") {
 		return nil
 	}
-	if !p.AcceptSign('(') {
+	if !p.IsSign('(') {
 		return []string{p.node()}
 	}
-	for more := true; more; more = p.AcceptSign(',') {
-		names = append(names, p.node())
-	}
-	p.ExpectSign(')')
-	return names
-}
-
-// checkTablets reads what follows ADMIN CHECK TABLET.
-func (p *parser) checkTablets() Statement {
-	s := &AdminCheckTablets{}
-	p.ExpectSign('(')
-	for {
-		s.Tablets = append(s.Tablets, p.tabletID())
-		if !p.AcceptSign(',') {
-			break
-		}
-	}
-	p.ExpectSign(')')
-	if p.Accept("PROPERTIES") {
-		s.Properties = p.properties()
-	}
-	return s
+	return listOf(p, p.node)
 }
 
 func (p *parser) tabletID() int64 {
@@ -126,14 +99,8 @@ func (p *parser) nodes(a SystemAction) Statement {
 	if p.IsWord("TO") {
 		p.unsupported("a cluster of ALTER SYSTEM")
 	}
-	for {
-		s.Hosts = append(s.Hosts, p.node())
-		if !p.AcceptSign(',') {
-			break
-		}
-	}
-	switch {
-	case p.Accept("PROPERTIES"), a == ModifyBackend && p.Accept("SET"):
+	s.Hosts = eachOf(p, p.node)
+	if p.Accept("PROPERTIES") || a == ModifyBackend && p.Accept("SET") {
 		s.Properties = p.properties()
 	}
 	return s
@@ -170,10 +137,7 @@ func (p *parser) cancel() Statement {
 
 // cancelLoad reads what follows CANCEL LOAD.
 func (p *parser) cancelLoad() Statement {
-	s := &CancelLoad{}
-	if p.AcceptOne("FROM", "IN") != "" {
-		s.DB = p.database()
-	}
+	s := &CancelLoad{DB: p.fromDatabase()}
 	p.Expect("WHERE", "LABEL")
 	p.ExpectSign('=')
 	s.Label = p.Str()

@@ -36,14 +36,11 @@ func (p *parser) cancelAlter() Statement {
 }
 
 // jobs reads [(job, ...)].
-func (p *parser) jobs() (ids []int64) {
-	if p.AcceptSign('(') {
-		for more := true; more; more = p.AcceptSign(',') {
-			ids = append(ids, p.integer())
-		}
-		p.ExpectSign(')')
+func (p *parser) jobs() []int64 {
+	if !p.IsSign('(') {
+		return nil
 	}
-	return ids
+	return listOf(p, p.integer)
 }
 
 // change is one clause of ALTER TABLE.
@@ -184,16 +181,13 @@ func (p *parser) alterAdd() change {
 		return func(b *builder) error { return b.addIndexes(d) }
 	}
 	p.Accept("COLUMN")
-	ifNotExists, list := p.Accept("IF", "NOT", "EXISTS"), p.AcceptSign('(')
-	defs := []ColumnDef{p.columnDef()}
-	for list && p.AcceptSign(',') {
-		defs = append(defs, p.columnDef())
-	}
+	ifNotExists := p.Accept("IF", "NOT", "EXISTS")
+	var defs []ColumnDef
 	var at position
-	if list {
-		p.ExpectSign(')')
+	if p.IsSign('(') {
+		defs = listOf(p, p.columnDef)
 	} else {
-		at = p.position()
+		defs, at = []ColumnDef{p.columnDef()}, p.position()
 	}
 	return func(b *builder) error {
 		for i := range defs {

@@ -72,7 +72,7 @@ func (p *parser) distinct(list []Property) []Property {
 }
 
 func (p *parser) createRepository() Statement {
-	r := meta.Repository{ReadOnly: p.Accept("READ", "ONLY"), Properties: map[string]string{}}
+	r := meta.Repository{ReadOnly: p.Accept("READ", "ONLY")}
 	p.Expect("REPOSITORY")
 	r.Name = p.checkBackupName(p.Name())
 	p.Expect("WITH")
@@ -84,9 +84,7 @@ func (p *parser) createRepository() Statement {
 	if r.Location = p.Str(); kind != RepositoryType(&r) {
 		p.badProperty("a location starts with s3:// for WITH S3, and with file:/// for WITH LOCAL")
 	}
-	for _, kv := range p.distinctProperties() {
-		r.Properties[kv.Key] = kv.Value
-	}
+	r.Properties = asMap(p.distinctProperties())
 	return &CreateRepository{r}
 }
 
@@ -106,11 +104,7 @@ func (p *parser) dropSnapshot() Statement {
 }
 
 func (p *parser) cancelBackup() Statement {
-	s := &CancelBackup{Restore: p.AcceptOne("BACKUP", "RESTORE") == "RESTORE"}
-	if p.AcceptOne("FROM", "IN") != "" {
-		s.DB = p.database()
-	}
-	return s
+	return &CancelBackup{Restore: p.AcceptOne("BACKUP", "RESTORE") == "RESTORE", DB: p.fromDatabase()}
 }
 
 // backup reads what follows BACKUP, whose direction is TO, or RESTORE.
@@ -124,11 +118,7 @@ func (p *parser) backup(direction string) Statement {
 	j := meta.BackupJob{Restore: direction == "FROM", DB: name.DB, Snapshot: p.checkBackupName(name.Table), Repository: p.Name(), TimeoutS: 86400}
 	if word := p.AcceptOne("ON", "EXCLUDE"); word != "" {
 		j.Exclude = word == "EXCLUDE"
-		p.ExpectSign('(')
-		for more := true; more; more = p.AcceptSign(',') {
-			j.Tables = append(j.Tables, p.backupTable(&j))
-		}
-		p.ExpectSign(')')
+		j.Tables = listOf(p, func() meta.BackupTable { return p.backupTable(&j) })
 	}
 	reserve := p.backupProperties(&j)
 	return &Backup{j, reserve}

@@ -50,9 +50,7 @@ func (p *parser) coldStatement(verb string) Statement {
 		p.badProperty("the name of a %s must have 1 to %d letters, digits, '_' and '-'", strings.ToLower(string(s.Object)), maxColdName)
 	}
 	p.Expect("PROPERTIES")
-	for _, kv := range p.distinct(p.properties()) {
-		s.Properties[kv.Key] = kv.Value
-	}
+	s.Properties = asMap(p.distinct(p.properties()))
 	return s
 }
 

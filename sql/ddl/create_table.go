@@ -128,11 +128,8 @@ func (p *parser) keys(s *CreateTable, k meta.KeysType) {
 func (p *parser) distribution() *Distribution {
 	d := &Distribution{}
 	p.Expect("BY")
-	switch p.AcceptOne("HASH", "RANDOM") {
-	case "HASH":
+	if p.expectOne("{'HASH', 'RANDOM'}", "HASH", "RANDOM") == "HASH" {
 		d.Columns = p.names()
-	case "":
-		p.Wrong(p.Peek(), "{'HASH', 'RANDOM'}")
 	}
 	if p.Accept("BUCKETS") && !p.Accept("AUTO") {
 		t := p.Peek()
@@ -168,11 +165,7 @@ func (p *parser) columnType(c *ColumnDef) {
 		c.TypeName = p.Name()
 	}
 	if name := strings.ToLower(c.TypeName); name == "enum" || name == "set" {
-		p.ExpectSign('(')
-		for more := true; more; more = p.AcceptSign(',') {
-			c.Members = append(c.Members, p.Str())
-		}
-		p.ExpectSign(')')
+		c.Members = listOf(p, p.Str)
 		return
 	}
 	if p.IsSign('<') {
@@ -183,15 +176,8 @@ func (p *parser) columnType(c *ColumnDef) {
 		return
 	}
 	// VARCHAR(*) is the longest one.
-	if p.AcceptSign('*') {
-		p.ExpectSign(')')
-		return
-	}
-	for {
-		c.TypeParams = append(c.TypeParams, p.small())
-		if !p.AcceptSign(',') {
-			break
-		}
+	if !p.AcceptSign('*') {
+		c.TypeParams = eachOf(p, p.small)
 	}
 	p.ExpectSign(')')
 }
@@ -344,16 +330,13 @@ func literal(text string) *meta.Default {
 
 // optionalScale reads (p), () or nothing.
 func (p *parser) optionalScale() uint8 {
-	if !p.AcceptSign('(') {
-		return 0
-	}
-	if p.AcceptSign(')') {
+	if !p.AcceptSign('(') || p.AcceptSign(')') {
 		return 0
 	}
 	t := p.Peek()
 	n := p.small()
 	if n > 6 {
-		p.Wrong(t, "a precision from 0 to "+strconv.Itoa(6))
+		p.Wrong(t, "a precision from 0 to 6")
 	}
 	p.ExpectSign(')')
 	return uint8(n)

@@ -134,8 +134,7 @@ func (p *parser) indexType(d *IndexDef) bool {
 
 // indexBody reads an index from its columns on.
 func (p *parser) indexBody(d *IndexDef) {
-	p.ExpectSign('(')
-	for more := true; more; more = p.AcceptSign(',') {
+	p.list(func() {
 		if p.IsSign('(') {
 			p.lack(&d.Lost, "an index on an expression", "it is left out")
 		} else {
@@ -151,8 +150,7 @@ func (p *parser) indexBody(d *IndexDef) {
 			p.lack(&d.Lost, "a key WITHOUT OVERLAPS", "it is left out")
 		}
 		p.AcceptOne("ASC", "DESC")
-	}
-	p.ExpectSign(')')
+	})
 	if d.Kind == meta.ForeignKey {
 		d.References = p.reference()
 	}

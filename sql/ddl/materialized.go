@@ -65,10 +65,7 @@ func (s *PutView) AsOrdinary(refusal error) *PutView {
 // asyncClause passes over a clause of Doris' asynchronous views, and returns its name.
 func (p *parser) asyncClause() string {
 	starts := []string{"BUILD", "REFRESH", "DUPLICATE", "KEY", "PARTITION", "DISTRIBUTED"}
-	name := p.AcceptOne(starts...)
-	if name == "" {
-		p.Wrong(p.Peek(), "'AS'")
-	}
+	name := p.expectOne("'AS'", starts...)
 	p.Accept("KEY")
 	for !p.atEnd() && !p.IsWord(starts...) && !p.IsWord("COMMENT", "PROPERTIES", "AS", "SELECT") {
 		if p.IsSign('(') {

@@ -2,6 +2,7 @@ package ddl
 
 import (
 	"errors"
+	"slices"
 
 	"dorisgo/doriserr"
 	"dorisgo/meta"
@@ -109,11 +110,9 @@ func (p *parser) statement() Statement {
 		if read := firstWords[word]; read != nil {
 			return read(p)
 		}
-		for _, w := range refusedWords {
-			if w == word {
-				p.refuseFeature()
-				p.unsupported("statement " + w)
-			}
+		if slices.Contains(refusedWords, word) {
+			p.refuseFeature()
+			p.unsupported("statement " + word)
 		}
 	}
 	p.Wrong(t, "a statement")

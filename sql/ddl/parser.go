@@ -104,15 +104,50 @@ func (p *parser) database() string {
 	return n[len(n)-1]
 }
 
-// names reads (name, ...).
-func (p *parser) names() []string {
-	p.ExpectSign('(')
-	out := []string{p.Name()}
-	for p.AcceptSign(',') {
-		out = append(out, p.Name())
+// each reads item, ...
+func (p *parser) each(item func()) {
+	for more := true; more; more = p.AcceptSign(',') {
+		item()
 	}
+}
+
+// list reads (item, ...).
+func (p *parser) list(item func()) {
+	p.ExpectSign('(')
+	p.each(item)
 	p.ExpectSign(')')
-	return out
+}
+
+// eachOf is each for items with a value.
+func eachOf[T any](p *parser, item func() T) (items []T) {
+	p.each(func() { items = append(items, item()) })
+	return items
+}
+
+// listOf is list for items with a value.
+func listOf[T any](p *parser, item func() T) (items []T) {
+	p.list(func() { items = append(items, item()) })
+	return items
+}
+
+// names reads (name, ...).
+func (p *parser) names() []string { return listOf(p, p.Name) }
+
+// fromDatabase reads [FROM|IN db].
+func (p *parser) fromDatabase() string {
+	if p.AcceptOne("FROM", "IN") == "" {
+		return ""
+	}
+	return p.database()
+}
+
+// expectOne reads one of the words, and tells which.
+func (p *parser) expectOne(expecting string, words ...string) string {
+	word := p.AcceptOne(words...)
+	if word == "" {
+		p.Wrong(p.Peek(), expecting)
+	}
+	return word
 }
 
 // properties reads ("k" = "v", ...).

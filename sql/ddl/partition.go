@@ -86,15 +86,6 @@ func (p *parser) partitionBy() *PartitionBy {
 	return by
 }
 
-// list reads (item, ...).
-func (p *parser) list(item func()) {
-	p.ExpectSign('(')
-	for more := true; more; more = p.AcceptSign(',') {
-		item()
-	}
-	p.ExpectSign(')')
-}
-
 func (p *parser) timeUnit() meta.TimeUnit {
 	t := p.Peek()
 	unit, ok := meta.ParseTimeUnit(p.nameOrString())
@@ -125,7 +116,7 @@ func (p *parser) partitionDef() PartitionDef {
 	case p.Accept("LESS", "THAN"):
 		d.Upper = p.tuple()
 	case p.Accept("IN"):
-		p.list(func() { d.Values = append(d.Values, p.tuple()) })
+		d.Values = listOf(p, p.tuple)
 	default:
 		p.ExpectSign('[')
 		d.Lower = p.tuple()
@@ -156,12 +147,11 @@ func (p *parser) series() PartitionDef {
 }
 
 // tuple reads one value, or several in parentheses.
-func (p *parser) tuple() (values []partition.Literal) {
+func (p *parser) tuple() []partition.Literal {
 	if !p.IsSign('(') {
 		return []partition.Literal{p.partitionValue()}
 	}
-	p.list(func() { values = append(values, p.partitionValue()) })
-	return values
+	return listOf(p, p.partitionValue)
 }
 
 func (p *parser) partitionValue() partition.Literal {

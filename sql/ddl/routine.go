@@ -101,13 +101,10 @@ func asMap(list []Property) map[string]string {
 func (p *parser) routineClause() (key, value string) {
 	switch {
 	case p.Accept("WITH"):
-		if value = p.AcceptOne("APPEND", "MERGE", "DELETE"); value == "" {
-			p.Wrong(p.Peek(), "{'APPEND', 'MERGE', 'DELETE'}")
-		}
-		return "merge_type", value
+		return "merge_type", p.expectOne("{'APPEND', 'MERGE', 'DELETE'}", "APPEND", "MERGE", "DELETE")
 	case p.Accept("COLUMNS"):
 		if p.IsSign('(') {
-			return "columns", p.routineColumns()
+			return "columns", strings.Join(listOf(p, p.routineColumn), ", ")
 		}
 		return "column_separator", p.terminator()
 	case p.Accept("PRECEDING", "FILTER"):
@@ -129,18 +126,12 @@ func (p *parser) routineClause() (key, value string) {
 	return "", ""
 }
 
-func (p *parser) routineColumns() string {
-	var list []string
-	p.ExpectSign('(')
-	for more := true; more; more = p.AcceptSign(',') {
-		entry := string(token.AppendName(nil, p.Name()))
-		if p.AcceptSign('=') {
-			entry += " = " + p.routineExpression()
-		}
-		list = append(list, entry)
+func (p *parser) routineColumn() string {
+	name := quotedName(p.Name())
+	if !p.AcceptSign('=') {
+		return name
 	}
-	p.ExpectSign(')')
-	return strings.Join(list, ", ")
+	return name + " = " + p.routineExpression()
 }
 
 func (p *parser) routineExpression() string {

@@ -68,27 +68,15 @@ func (p *parser) set() Statement {
 	if p.Accept("PASSWORD") {
 		return p.setPassword()
 	}
-	if p.IsWord("DEFAULT", "LDAP_ADMIN_PASSWORD", "PROPERTY", "ROLE") {
-		pos := p.Pos
-		t := p.Next()
-		if !p.IsSign('=') && !p.IsSign(':') {
-			if upper(p.Text(t)) == "PROPERTY" {
-				return p.setProperty()
-			}
-			p.unsupported("SET " + upper(p.Text(t)))
-		}
-		p.Pos = pos
+	if word := p.keyword("DEFAULT", "LDAP_ADMIN_PASSWORD", "PROPERTY", "ROLE"); word == "PROPERTY" {
+		return p.setProperty()
+	} else if word != "" {
+		p.unsupported("SET " + word)
 	}
-	s := &Set{}
-	for {
-		// Dumps tell a server which transactions of their source it has. There are none here.
-		s.Items = append(s.Items, slices.DeleteFunc(p.setItem(), func(it SetItem) bool {
-			return it.Scope == GlobalScope && (it.Name == "gtid_purged" || it.Name == "gtid_slave_pos")
-		})...)
-		if !p.AcceptSign(',') {
-			return s
-		}
-	}
+	// Dumps tell a server which transactions of their source it has. There are none here.
+	return &Set{Items: slices.DeleteFunc(slices.Concat(eachOf(p, p.setItem)...), func(it SetItem) bool {
+		return it.Scope == GlobalScope && (it.Name == "gtid_purged" || it.Name == "gtid_slave_pos")
+	})}
 }
 
 // do reads what follows DO.
@@ -108,16 +96,16 @@ func (p *parser) setItem() []SetItem {
 		return p.transactionItems(NextScope)
 	}
 	scope := SessionScope
-	switch p.acceptScope("GLOBAL", "SESSION", "LOCAL", "PERSIST") {
+	switch p.keyword("GLOBAL", "SESSION", "LOCAL", "PERSIST") {
 	case "GLOBAL", "PERSIST":
 		scope = GlobalScope
 	}
 	switch {
 	case p.Accept("TRANSACTION"):
 		return p.transactionItems(scope)
-	case p.special("NAMES"):
+	case p.keyword("NAMES") != "":
 		return p.namesItems()
-	case p.Accept("CHARACTER", "SET"), p.special("CHARSET"):
+	case p.Accept("CHARACTER", "SET"), p.keyword("CHARSET") != "":
 		return p.charsetItems()
 	}
 	item := SetItem{Scope: scope}
@@ -138,27 +126,15 @@ func (p *parser) setItem() []SetItem {
 	return []SetItem{item}
 }
 
-// acceptScope reads a scope word unless it is itself the variable.
-func (p *parser) acceptScope(words ...string) string {
+// keyword reads one of the words unless it is itself the variable, and tells which.
+func (p *parser) keyword(words ...string) string {
 	pos := p.Pos
-	w := p.AcceptOne(words...)
-	if w != "" && (p.IsSign('=') || p.IsSign(':')) {
+	word := p.AcceptOne(words...)
+	if p.IsSign('=') || p.IsSign(':') {
 		p.Pos = pos
 		return ""
 	}
-	return w
-}
-
-// special reads a word that starts a special form unless it is assigned to.
-func (p *parser) special(word string) bool {
-	pos := p.Pos
-	if p.Accept(word) {
-		if !p.IsSign('=') && !p.IsSign(':') {
-			return true
-		}
-		p.Pos = pos
-	}
-	return false
+	return word
 }
 
 // systemVariable is the scope and name of @@[scope.]name.
@@ -287,11 +263,7 @@ func (p *parser) charset() Value {
 // transactionItems reads what follows TRANSACTION: isolation level and access
 // mode, in any order.
 func (p *parser) transactionItems(scope SetScope) []SetItem {
-	var items []SetItem
-	for more := true; more; more = p.AcceptSign(',') {
-		items = append(items, p.characteristic(scope))
-	}
-	return items
+	return eachOf(p, func() SetItem { return p.characteristic(scope) })
 }
 
 func (p *parser) characteristic(scope SetScope) SetItem {

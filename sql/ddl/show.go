@@ -70,11 +70,8 @@ func (p *parser) show() Statement {
 func (p *parser) acceptForm(f showForm, s *Show) bool {
 	s.Kind = f.kind
 	s.Full, s.Scope = f.full && p.Accept("FULL"), SessionScope
-	if f.scope {
-		switch p.AcceptOne("GLOBAL", "SESSION", "LOCAL") {
-		case "GLOBAL":
-			s.Scope = GlobalScope
-		}
+	if f.scope && p.AcceptOne("GLOBAL", "SESSION", "LOCAL") == "GLOBAL" {
+		s.Scope = GlobalScope
 	}
 	if !p.Accept(f.words...) {
 		return false
@@ -107,13 +104,9 @@ func (p *parser) showObject(o showObject, s *Show) {
 			p.internal(p.Name())
 		}
 	case onDatabase:
-		if p.AcceptOne("FROM", "IN") != "" {
-			s.DB = p.database()
-		}
+		s.DB = p.fromDatabase()
 	case onTable, onPartitions:
-		if p.AcceptOne("FROM", "IN") == "" {
-			p.Wrong(p.Peek(), "{'FROM', 'IN'}")
-		}
+		p.expectOne("{'FROM', 'IN'}", "FROM", "IN")
 		p.tableFrom(s)
 		if o == onPartitions {
 			s.Temporary = p.Accept("TEMPORARY")
@@ -187,21 +180,13 @@ func (p *parser) partitionNames() []string {
 func (p *parser) showTail(s *Show) {
 	switch {
 	case p.Accept("LIKE"):
-		like := p.Str()
-		s.Like = &like
+		s.Like = new(p.Str())
 	case p.Accept("WHERE"):
 		s.Where = p.filter()
 	}
 	if p.Accept("ORDER") {
 		p.Expect("BY")
-		for {
-			o := Order{Column: p.Name()}
-			o.Desc = p.AcceptOne("ASC", "DESC") == "DESC"
-			s.OrderBy = append(s.OrderBy, o)
-			if !p.AcceptSign(',') {
-				break
-			}
-		}
+		s.OrderBy = eachOf(p, func() Order { return Order{Column: p.Name(), Desc: p.AcceptOne("ASC", "DESC") == "DESC"} })
 	}
 	if p.Accept("LIMIT") {
 		s.Limit = p.integer()

@@ -6,10 +6,8 @@ import "dorisgo/sql/token"
 func (p *parser) begin() Statement {
 	p.AcceptOne("WORK", "TRANSACTION")
 	s := &Begin{}
-	if p.Accept("WITH", "LABEL") {
-		if !p.atEnd() {
-			s.Label = p.nameOrString()
-		}
+	if p.Accept("WITH", "LABEL") && !p.atEnd() {
+		s.Label = p.nameOrString()
 	}
 	return s
 }
@@ -78,32 +76,23 @@ func (p *parser) kill() Statement {
 
 // lock reads LOCK TABLES t [AS a] READ|WRITE, ...
 func (p *parser) lock() Statement {
-	if p.AcceptOne("TABLES", "TABLE") == "" {
-		p.Wrong(p.Peek(), "TABLES")
-	}
-	for {
+	p.expectOne("TABLES", "TABLES", "TABLE")
+	p.each(func() {
 		p.table()
 		if p.Accept("AS") {
 			p.Name()
 		}
 		p.Accept("LOW_PRIORITY")
-		switch w := p.AcceptOne("READ", "WRITE"); {
-		case w == "":
-			p.Wrong(p.Peek(), "{'READ', 'WRITE'}")
-		case w == "WRITE" && !p.dump: // a dump locks only for speed
+		if p.expectOne("{'READ', 'WRITE'}", "READ", "WRITE") == "WRITE" && !p.dump { // a dump locks only for speed
 			p.refuseWithAdvice("LOCK TABLES ... WRITE", "use a transaction with SELECT ... FOR UPDATE, or GET_LOCK")
 		}
 		p.Accept("LOCAL")
-		if !p.AcceptSign(',') {
-			return &LockTables{}
-		}
-	}
+	})
+	return &LockTables{}
 }
 
 func (p *parser) unlock() Statement {
-	if p.AcceptOne("TABLES", "TABLE") == "" {
-		p.Wrong(p.Peek(), "TABLES")
-	}
+	p.expectOne("TABLES", "TABLES", "TABLE")
 	return &UnlockTables{}
 }
 
@@ -116,8 +105,6 @@ func (p *parser) clean() Statement {
 	if !p.IsWord("FROM", "IN") && !p.atEnd() {
 		s.Label = p.nameOrString()
 	}
-	if p.AcceptOne("FROM", "IN") != "" {
-		s.DB = p.database()
-	}
+	s.DB = p.fromDatabase()
 	return s
 }

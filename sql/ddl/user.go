@@ -50,11 +50,10 @@ func (p *parser) userOrMe() *UserName {
 func (p *parser) createUser() Statement {
 	s := &CreateUser{IfNotExists: p.Accept("IF", "NOT", "EXISTS"), User: p.user()}
 	if p.Accept("IDENTIFIED") {
-		pw := p.identified()
-		s.Password = &pw
+		s.Password = new(p.identified())
 	}
 	if p.Accept("DEFAULT", "ROLE") {
-		s.Roles = p.roles()
+		s.Roles = eachOf(p, p.nameOrString)
 	}
 	s.Options = p.userOptions()
 	return s
@@ -116,28 +115,16 @@ func isHash(s string) bool {
 	return len(s) == 41 && s[0] == '*' && strings.Trim(s[1:], "0123456789abcdefABCDEF") == ""
 }
 
-// roles reads a list of role names.
-func (p *parser) roles() []string {
-	out := []string{p.nameOrString()}
-	for p.AcceptSign(',') {
-		out = append(out, p.nameOrString())
-	}
-	return out
-}
-
 // grant reads what follows GRANT or REVOKE: privileges, or roles if there is no ON.
 func (p *parser) grant(revoke bool) Statement {
 	start := p.Pos
-	s := &Grant{Revoke: revoke, Privileges: []string{p.privilege()}}
-	for p.AcceptSign(',') {
-		s.Privileges = append(s.Privileges, p.privilege())
-	}
+	s := &Grant{Revoke: revoke, Privileges: eachOf(p, p.privilege)}
 	if !p.Accept("ON") {
 		if s.Privileges[0] == "ALL" {
 			p.Wrong(p.Peek(), "ON")
 		}
 		p.Pos = start
-		r := &GrantRoles{Revoke: revoke, Roles: p.roles()}
+		r := &GrantRoles{Revoke: revoke, Roles: eachOf(p, p.nameOrString)}
 		p.grantee(revoke)
 		r.User = p.user()
 		return r

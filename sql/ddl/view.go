@@ -66,11 +66,8 @@ func (p *parser) viewHead(s *PutView, mode meta.ViewMode) {
 		mode = meta.CreateViewIfNotExists
 	}
 	s.Name, s.Mode = p.table(), mode
-	if p.AcceptSign('(') {
-		for more := true; more; more = p.AcceptSign(',') {
-			s.Columns = append(s.Columns, meta.Column{Name: p.Name(), Comment: p.optionalComment()})
-		}
-		p.ExpectSign(')')
+	if p.IsSign('(') {
+		s.Columns = listOf(p, func() meta.Column { return meta.Column{Name: p.Name(), Comment: p.optionalComment()} })
 	}
 	s.Comment = p.optionalComment()
 }
@@ -80,9 +77,7 @@ func (p *parser) viewHead(s *PutView, mode meta.ViewMode) {
 func (p *parser) viewOptions(s *PutView) {
 	if p.Accept("ALGORITHM") {
 		p.ExpectSign('=')
-		if p.AcceptOne("UNDEFINED", "MERGE", "TEMPTABLE") == "" {
-			p.Wrong(p.Peek(), "{'MERGE', 'TEMPTABLE', 'UNDEFINED'}")
-		}
+		p.expectOne("{'MERGE', 'TEMPTABLE', 'UNDEFINED'}", "UNDEFINED", "MERGE", "TEMPTABLE")
 	}
 	if p.Accept("DEFINER") {
 		p.ExpectSign('=')
