@@ -175,11 +175,7 @@ func appendPartitioning(b []byte, t *meta.Table, gap string) []byte {
 	if !t.Partitioned() {
 		return b
 	}
-	var columns []byte
-	for i, c := range by.Columns {
-		columns = appendListed(columns, i, t.Columns[c].Name)
-	}
-	head, key := "PARTITION BY "+string(by.Kind), string(columns)
+	head, key := "PARTITION BY "+string(by.Kind), columnList(t, by.Columns)
 	if by.Auto {
 		head = "AUTO " + head + " "
 	}

@@ -179,11 +179,7 @@ func routineClauseText(key, value string) string {
 	case "function_column.sequence_col":
 		return "ORDER BY " + quotedName(value)
 	}
-	names := strings.Split(value, ",")
-	for i := range names {
-		names[i] = quotedName(names[i])
-	}
-	return strings.ToUpper(strings.ReplaceAll(strings.TrimSuffix(key, "s"), "_", " ")) + "(" + strings.Join(names, ", ") + ")"
+	return strings.ToUpper(strings.ReplaceAll(strings.TrimSuffix(key, "s"), "_", " ")) + "(" + nameList(strings.Split(value, ","), ", ") + ")"
 }
 
 // String is the statement that creates the job.

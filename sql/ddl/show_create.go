@@ -1,6 +1,7 @@
 package ddl
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,7 +37,7 @@ func ShowCreate(t *meta.Table, props []Property) string {
 	if t.Comment != "" {
 		b = append(appendQuoted(append(b, "COMMENT "...), t.Comment, '\''), '\n')
 	}
-	b = appendDistribution(appendPartitioning(b, t, "\n"), t)
+	b = append(appendPartitioning(b, t, "\n"), DistributionOf(t)...)
 	b = appendProperties(append(b, "\nPROPERTIES (\n"...), props, ",\n")
 	return string(append(b, "\n);"...))
 }
@@ -54,7 +55,7 @@ func appendMySQLOptions(b []byte, t *meta.Table, props []Property) []byte {
 	if t.HasPrimaryKey() && !t.Props.StoreRowColumn {
 		props = append(slices.Clip(props), Property{Key: "store_row_column", Value: "false"})
 	}
-	b = appendDistribution(appendPartitioning(appendKeys(b, t), t, " "), t)
+	b = append(appendPartitioning(appendKeys(b, t), t, " "), DistributionOf(t)...)
 	return append(appendProperties(append(b, " PROPERTIES ("...), props, ", "), ')')
 }
 
@@ -138,7 +139,8 @@ func appendIndex(b []byte, x *meta.Index) []byte {
 	if x.Kind == meta.Check {
 		return append(b, " "+x.Detail...)
 	}
-	if b = appendNames(b, x.Columns); x.IsSearch() {
+	b = fmt.Appendf(b, " (%s)", nameList(x.Columns, ","))
+	if x.IsSearch() {
 		return append(b, " USING "+x.Detail...)
 	}
 	r := x.References
@@ -148,7 +150,7 @@ func appendIndex(b []byte, x *meta.Index) []byte {
 	if b = append(b, " REFERENCES "...); r.DB != "" {
 		b = append(token.AppendName(b, r.DB), '.')
 	}
-	b = appendNames(token.AppendName(b, r.Table), r.Columns)
+	b = fmt.Appendf(b, "%s (%s)", quotedName(r.Table), nameList(r.Columns, ","))
 	if r.OnDelete != "" {
 		b = append(b, " ON DELETE "+r.OnDelete...)
 	}
@@ -158,29 +160,13 @@ func appendIndex(b []byte, x *meta.Index) []byte {
 	return b
 }
 
-func appendNames(b []byte, names []string) []byte {
-	b = append(b, " ("...)
-	for i, name := range names {
-		if i > 0 {
-			b = append(b, ',')
-		}
-		b = token.AppendName(b, name)
-	}
-	return append(b, ')')
-}
-
 // appendKeys appends the key clause; a table without keys or with a PRIMARY KEY has none.
 func appendKeys(b []byte, t *meta.Table) []byte {
 	keys := t.KeyColumns()
 	if len(keys) == 0 || t.HasPrimaryKey() {
 		return b
 	}
-	b = append(b, strings.ToUpper(keysName(t.Keys))...)
-	b = append(b, " KEY("...)
-	for i, c := range keys {
-		b = appendListed(b, i, t.Columns[c].Name)
-	}
-	return append(b, ")\n"...)
+	return fmt.Appendf(b, "%s KEY(%s)\n", strings.ToUpper(keysName(t.Keys)), columnList(t, keys))
 }
 
 var mysqlEscapes = strings.NewReplacer(`'`, `''`, `\`, `\\`, "\n", `\n`, "\r", `\r`)
@@ -191,31 +177,33 @@ func appendMySQLQuoted(b []byte, s string) []byte {
 }
 
 // DistributionOf is a table's clause DISTRIBUTED BY.
-func DistributionOf(t *meta.Table) string { return string(appendDistribution(nil, t)) }
-
-func appendDistribution(b []byte, t *meta.Table) []byte {
-	b = append(b, "DISTRIBUTED BY "...)
-	if len(t.DistCols) == 0 {
-		b = append(b, "RANDOM"...)
-	} else {
-		b = append(b, "HASH("...)
-		for i, c := range t.DistCols {
-			b = appendListed(b, i, t.Columns[c].Name)
-		}
-		b = append(b, ')')
+func DistributionOf(t *meta.Table) string {
+	by, buckets := "RANDOM", "AUTO"
+	if len(t.DistCols) > 0 {
+		by = "HASH(" + columnList(t, t.DistCols) + ")"
 	}
-	b = append(b, " BUCKETS "...)
-	if t.Props.AutoBucket {
-		return append(b, "AUTO"...)
+	if !t.Props.AutoBucket {
+		buckets = strconv.Itoa(t.Buckets)
 	}
-	return strconv.AppendInt(b, int64(t.Buckets), 10)
+	return "DISTRIBUTED BY " + by + " BUCKETS " + buckets
 }
 
-func appendListed(b []byte, i int, name string) []byte {
-	if i > 0 {
-		b = append(b, ", "...)
+// nameList joins names in back quotes.
+func nameList(names []string, separator string) string {
+	list := make([]string, len(names))
+	for i, name := range names {
+		list[i] = quotedName(name)
 	}
-	return token.AppendName(b, name)
+	return strings.Join(list, separator)
+}
+
+// columnList is the nameList of some columns of a table.
+func columnList(t *meta.Table, columns []int) string {
+	names := make([]string, len(columns))
+	for i, c := range columns {
+		names[i] = t.Columns[c].Name
+	}
+	return nameList(names, ", ")
 }
 
 // appendQuoted appends s as a string literal in the quotes q.

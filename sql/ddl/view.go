@@ -175,20 +175,20 @@ func CreateViewText(v *meta.Table) string {
 	if v.Base != nil {
 		verb, rest = "CREATE MATERIALIZED VIEW ", materializedText(v)
 	}
-	b := token.AppendName([]byte(verb), v.Name)
+	head := verb + quotedName(v.Name)
 	if !slices.EqualFunc(v.Columns, v.View.Outputs, func(c meta.Column, name string) bool { return c.Name == name && c.Comment == "" }) {
-		b = append(b, " ("...)
+		list := make([]string, len(v.Columns))
 		for i, c := range v.Columns {
-			b = appendComment(appendListed(b, i, c.Name), c.Comment)
+			list[i] = quotedName(c.Name) + commentClause(c.Comment)
 		}
-		b = append(b, ')')
+		head += " (" + strings.Join(list, ", ") + ")"
 	}
-	return token.ForClient(string(appendComment(b, v.Comment)) + rest)
+	return token.ForClient(head + commentClause(v.Comment) + rest)
 }
 
-func appendComment(b []byte, comment string) []byte {
+func commentClause(comment string) string {
 	if comment == "" {
-		return b
+		return ""
 	}
-	return appendQuoted(append(b, " COMMENT "...), comment, '\'')
+	return " COMMENT " + string(appendQuoted(nil, comment, '\''))
 }
