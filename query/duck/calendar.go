@@ -17,12 +17,7 @@ import (
 // Blocks cannot carry such a value, so a result would otherwise depend on where its query is
 // cut. A CASE would repeat the argument, and so double with each nested call.
 func calendarFunction() function {
-	return function{
-		name: "in_calendar", call: C.dorisgo_in_calendar,
-		args:    []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeTimestamp)},
-		result:  mapping.CreateLogicalType(mapping.TypeTimestamp),
-		options: []func(mapping.ScalarFunction){mapping.ScalarFunctionSetSpecialHandling},
-	}
+	return scalar("in_calendar", C.dorisgo_in_calendar, mapping.TypeTimestamp, mapping.TypeTimestamp).with(ownNulls)
 }
 
 //export dorisgo_in_calendar

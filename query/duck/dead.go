@@ -60,12 +60,7 @@ const deadOffer = ":dead"
 
 // deadFunction is is_dead(file, position), which gives 0 or 1. file is an index in conn.dead.
 func deadFunction() function {
-	return function{
-		name: "is_dead", call: C.dorisgo_is_dead,
-		args:    []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeUInteger), mapping.CreateLogicalType(mapping.TypeBigInt)},
-		result:  mapping.CreateLogicalType(mapping.TypeUTinyInt),
-		options: []func(mapping.ScalarFunction){bindConnection},
-	}
+	return scalar("is_dead", C.dorisgo_is_dead, mapping.TypeUTinyInt, mapping.TypeUInteger, mapping.TypeBigInt).with(bindConnection)
 }
 
 //export dorisgo_is_dead

@@ -27,13 +27,11 @@ func decimalFunctions() []function {
 		"decimal_multiply": C.dorisgo_decimal_multiply, "decimal_divide": C.dorisgo_decimal_divide,
 	} {
 		for scale := range uint8(value.MaxDecimalPrecision + 1) {
-			out = append(out, function{
+			f := function{
 				name: fmt.Sprintf("%s_%d", name, scale), call: call,
-				args:   []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeAny), mapping.CreateLogicalType(mapping.TypeAny)},
-				result: mapping.CreateDecimalType(value.MaxDecimalPrecision, scale),
-				// NULL comes of a division by 0 as well.
-				options: []func(mapping.ScalarFunction){mapping.ScalarFunctionSetSpecialHandling},
-			})
+				args: []mapping.Type{mapping.TypeAny, mapping.TypeAny}, result: mapping.CreateDecimalType(value.MaxDecimalPrecision, scale),
+			}
+			out = append(out, f.with(ownNulls)) // NULL comes of a division by 0 as well
 		}
 	}
 	return out
@@ -108,7 +106,7 @@ func eachDecimal(info, input, output unsafe.Pointer, op func(a, b value.Int128, 
 			var v value.Int128
 			var ok bool
 			if v, null, ok = op(a.get(i), b.get(i), scales); !ok {
-				mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, "Arithmetic overflow: a DECIMAL result has more than 38 digits")
+				failCall(info, "Arithmetic overflow: a DECIMAL result has more than 38 digits")
 				return
 			}
 			*at[[2]uint64](result.data, i) = [2]uint64{v.Lo, uint64(v.Hi)}

@@ -14,11 +14,7 @@ import (
 // floorFunction is floor_time(timestamp, seconds): the start of its period of that constant length.
 // DuckDB's date_trunc takes each value apart, which is half of the work of a GROUP BY.
 func floorFunction() function {
-	return function{
-		name: "floor_time", call: C.dorisgo_floor_time,
-		args:   []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeTimestamp), mapping.CreateLogicalType(mapping.TypeInteger)},
-		result: mapping.CreateLogicalType(mapping.TypeTimestamp),
-	}
+	return scalar("floor_time", C.dorisgo_floor_time, mapping.TypeTimestamp, mapping.TypeTimestamp, mapping.TypeInteger)
 }
 
 //export dorisgo_floor_time

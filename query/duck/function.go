@@ -12,11 +12,34 @@ import (
 // C function, exported from Go, that is handed the arguments' vectors.
 type function struct {
 	name   string
-	args   []mapping.LogicalType
+	args   []mapping.Type
 	result mapping.LogicalType
 	call   unsafe.Pointer
 	// options change the function before it is registered.
 	options []func(mapping.ScalarFunction)
+}
+
+// scalar describes a function whose result has a type without parameters.
+func scalar(name string, call unsafe.Pointer, result mapping.Type, args ...mapping.Type) function {
+	return function{name: name, call: call, args: args, result: mapping.CreateLogicalType(result)}
+}
+
+func (f function) with(options ...func(mapping.ScalarFunction)) function {
+	f.options = append(f.options, options...)
+	return f
+}
+
+// ownNulls is the option of a function that decides by itself which of its results are NULL.
+var ownNulls = mapping.ScalarFunctionSetSpecialHandling
+
+// ofTexts describes a function of so many texts, with ownNulls.
+func ofTexts(name string, args int, result mapping.Type, call unsafe.Pointer) function {
+	return scalar(name, call, result, slices.Repeat([]mapping.Type{mapping.TypeVarchar}, args)...).with(ownNulls)
+}
+
+// failCall fails the query that has called a function.
+func failCall(info unsafe.Pointer, message string) {
+	mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, message)
 }
 
 func registerFunctions(c *conn) error {
@@ -40,7 +63,8 @@ func (f *function) register(c *conn) error {
 	s := mapping.CreateScalarFunction()
 	defer mapping.DestroyScalarFunction(&s)
 	mapping.ScalarFunctionSetName(s, f.name)
-	for _, t := range f.args {
+	for _, arg := range f.args {
+		t := mapping.CreateLogicalType(arg)
 		mapping.ScalarFunctionAddParameter(s, t)
 		mapping.DestroyLogicalType(&t)
 	}

@@ -19,19 +19,12 @@ import (
 // DuckDB's own conversions take each value apart, which is far slower.
 func instantFunctions() []function {
 	const plain, zone = mapping.TypeTimestamp, mapping.TypeVarchar
-	define := func(name string, call unsafe.Pointer, args ...mapping.Type) function {
-		f := function{name: name, call: call, result: mapping.CreateLogicalType(plain)}
-		for _, arg := range args {
-			f.args = append(f.args, mapping.CreateLogicalType(arg))
-		}
-		return f
-	}
 	return []function{
-		define("local_time", C.dorisgo_local_time, plain, zone),
-		define("instant_of", C.dorisgo_instant_of, plain, zone),
-		define("instant_near", C.dorisgo_instant_near, plain, zone, plain),
-		define("instant_like", C.dorisgo_instant_like, plain, zone, plain),
-		define("floor_instant", C.dorisgo_floor_instant, plain, zone, mapping.TypeBigInt),
+		scalar("local_time", C.dorisgo_local_time, plain, plain, zone),
+		scalar("instant_of", C.dorisgo_instant_of, plain, plain, zone),
+		scalar("instant_near", C.dorisgo_instant_near, plain, plain, zone, plain),
+		scalar("instant_like", C.dorisgo_instant_like, plain, plain, zone, plain),
+		scalar("floor_instant", C.dorisgo_floor_instant, plain, plain, zone, mapping.TypeBigInt),
 	}
 }
 
@@ -70,7 +63,7 @@ func clockOf(info, input unsafe.Pointer) (c value.Clock) {
 	}
 	loc, err := location(zone)
 	if err != nil {
-		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, err.Error())
+		failCall(info, err.Error())
 	}
 	return value.Clock{Zone: loc}
 }

@@ -17,17 +17,12 @@ import (
 )
 
 // momentFunctions make a TIMESTAMP of a text and of a second one that all rows share.
-func momentFunctions() (out []function) {
-	for name, call := range map[string]unsafe.Pointer{"moment": C.dorisgo_moment, "formatted_moment": C.dorisgo_formatted_moment, "parse_instant": C.dorisgo_parse_instant} {
-		out = append(out, function{
-			name: name, call: call,
-			args:   []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeVarchar), mapping.CreateLogicalType(mapping.TypeVarchar)},
-			result: mapping.CreateLogicalType(mapping.TypeTimestamp),
-			// NULL comes of texts as well.
-			options: []func(mapping.ScalarFunction){mapping.ScalarFunctionSetSpecialHandling, bindConnection},
-		})
+func momentFunctions() []function {
+	return []function{
+		ofTexts("moment", 2, mapping.TypeTimestamp, C.dorisgo_moment).with(bindConnection),
+		ofTexts("formatted_moment", 2, mapping.TypeTimestamp, C.dorisgo_formatted_moment).with(bindConnection),
+		ofTexts("parse_instant", 2, mapping.TypeTimestamp, C.dorisgo_parse_instant).with(bindConnection),
 	}
-	return out
 }
 
 // moment(text, zone) is the TIMESTAMP that a text means by the rules of package value, NULL for

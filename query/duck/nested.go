@@ -69,11 +69,8 @@ func dorisgo_nested_tokens(info, input, output unsafe.Pointer) {
 func listFunction(name string, of mapping.Type, call unsafe.Pointer) function {
 	member := mapping.CreateLogicalType(of)
 	defer mapping.DestroyLogicalType(&member)
-	return function{
-		name: name, call: call, result: mapping.CreateListType(member),
-		args:    []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeVarchar), mapping.CreateLogicalType(mapping.TypeVarchar)},
-		options: []func(mapping.ScalarFunction){mapping.ScalarFunctionSetSpecialHandling},
-	}
+	f := function{name: name, call: call, args: []mapping.Type{mapping.TypeVarchar, mapping.TypeVarchar}, result: mapping.CreateListType(member)}
+	return f.with(ownNulls)
 }
 
 // listEntry is where a list lies among the members of its vector.
@@ -240,7 +237,7 @@ func nestedToken(info, input, output unsafe.Pointer, byPosition bool) {
 		return token, err == nil
 	})
 	if failed != nil {
-		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, failed.Error())
+		failCall(info, failed.Error())
 	}
 }
 

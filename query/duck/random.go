@@ -23,23 +23,15 @@ import (
 // the same statement gets the same sequence again.
 
 func randomFunction() function {
-	f := drawFunction("seeded_random")
-	f.options = append(f.options, mapping.ScalarFunctionSetVolatile)
-	return f
+	return drawFunction("seeded_random").with(mapping.ScalarFunctionSetVolatile)
 }
 
 // countsRows reports whether SQL may call a drawFunction, whose plan keeps its count from one run to the next.
 func countsRows(sql string) bool { return strings.Contains(sql, "_random(") }
 
 func drawFunction(name string) function {
-	return function{
-		name: name, call: C.dorisgo_random,
-		args:   []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeBigInt)},
-		result: mapping.CreateLogicalType(mapping.TypeDouble),
-		options: []func(mapping.ScalarFunction){
-			func(f mapping.ScalarFunction) { mapping.ScalarFunctionSetBind(f, C.dorisgo_random_bind) },
-		},
-	}
+	bind := func(f mapping.ScalarFunction) { mapping.ScalarFunctionSetBind(f, C.dorisgo_random_bind) }
+	return scalar(name, C.dorisgo_random, mapping.TypeDouble, mapping.TypeBigInt).with(bind)
 }
 
 // dorisgo_free is a destructor for DuckDB to call. A pointer to free itself would have cgo declare it

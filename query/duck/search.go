@@ -26,19 +26,11 @@ import (
 // VARIANT, and text_words(text, analyzer) an ARRAY of words. Modes and analyzers are package fulltext's,
 // and the same in all rows.
 func searchFunctions() []function {
-	of := func(name string, args int, result mapping.Type, call unsafe.Pointer) function {
-		f := function{name: name, call: call, result: mapping.CreateLogicalType(result)}
-		for range args {
-			f.args = append(f.args, mapping.CreateLogicalType(mapping.TypeVarchar))
-		}
-		f.options = append(f.options, mapping.ScalarFunctionSetSpecialHandling)
-		return f
-	}
 	return []function{
-		of("text_match", 4, mapping.TypeBoolean, C.dorisgo_text_match),
-		of("array_match", 4, mapping.TypeBoolean, C.dorisgo_array_match),
-		of("variant_match", 4, mapping.TypeBoolean, C.dorisgo_variant_match),
-		of("text_words", 2, mapping.TypeVarchar, C.dorisgo_text_words),
+		ofTexts("text_match", 4, mapping.TypeBoolean, C.dorisgo_text_match),
+		ofTexts("array_match", 4, mapping.TypeBoolean, C.dorisgo_array_match),
+		ofTexts("variant_match", 4, mapping.TypeBoolean, C.dorisgo_variant_match),
+		ofTexts("text_words", 2, mapping.TypeVarchar, C.dorisgo_text_words),
 	}
 }
 
@@ -109,7 +101,7 @@ func eachMatch(info, input, output unsafe.Pointer, matches func(*fulltext.Query,
 		if text := bytesAt(data[1], i); s == nil || s.text != string(text) {
 			var err error
 			if s, err = newSearch(searchKey{string(text), string(bytesAt(data[2], i)), string(bytesAt(data[3], i))}); err != nil {
-				mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, err.Error())
+				failCall(info, err.Error())
 				return
 			}
 		}
@@ -203,6 +195,6 @@ func dorisgo_text_words(info, input, output unsafe.Pointer) {
 		return string(append(array, ']')), failed == nil
 	})
 	if failed != nil {
-		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, failed.Error())
+		failCall(info, failed.Error())
 	}
 }

@@ -9,8 +9,6 @@ import (
 	"strconv"
 	"unsafe"
 
-	"github.com/duckdb/duckdb-go/v2/mapping"
-
 	"dorisgo/value"
 	"dorisgo/value/sets"
 )
@@ -34,7 +32,7 @@ func dorisgo_set_call(info, input, output unsafe.Pointer) {
 		return result, result != nil
 	})
 	if c.err != nil {
-		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, "cannot use a BITMAP or HLL: "+c.err.Error())
+		failCall(info, "cannot use a BITMAP or HLL: "+c.err.Error())
 	}
 }
 

@@ -61,11 +61,8 @@ func wideSumOf(v string, t value.Type, over string) (high, fitting string) {
 
 // wrapSumFunction is value.WrapSum as wrap_sum(high, low, least, most).
 func wrapSumFunction() function {
-	f := function{name: "wrap_sum", call: C.dorisgo_wrap_sum, result: mapping.CreateLogicalType(mapping.TypeHugeInt)}
-	for range 4 {
-		f.args = append(f.args, mapping.CreateLogicalType(mapping.TypeHugeInt))
-	}
-	return f
+	const huge = mapping.TypeHugeInt
+	return scalar("wrap_sum", C.dorisgo_wrap_sum, huge, huge, huge, huge, huge)
 }
 
 //export dorisgo_wrap_sum

@@ -84,14 +84,7 @@ func textFunctions() []function {
 		{"variant_text", 1, C.dorisgo_variant_text}, {"variant_key", 1, C.dorisgo_variant_key}, {"variant_of_key", 1, C.dorisgo_variant_of_key},
 		{"set_call", 4, C.dorisgo_set_call}, {"sequence_count", 2, C.dorisgo_sequence_count},
 	} {
-		fn := function{
-			name: f.name, call: f.call, result: mapping.CreateLogicalType(mapping.TypeVarchar),
-			options: []func(mapping.ScalarFunction){mapping.ScalarFunctionSetSpecialHandling},
-		}
-		for range f.args {
-			fn.args = append(fn.args, mapping.CreateLogicalType(mapping.TypeVarchar))
-		}
-		out = append(out, fn)
+		out = append(out, ofTexts(f.name, f.args, mapping.TypeVarchar, f.call))
 	}
 	return append(out, listFunction("nested_list", mapping.TypeVarchar, C.dorisgo_nested_list), listFunction("nested_integers", mapping.TypeBigInt, C.dorisgo_nested_integers))
 }

@@ -82,7 +82,7 @@ func (b *textBatch) flush() {
 func (b *textBatch) finish(info unsafe.Pointer) {
 	b.flush()
 	if b.failed {
-		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, noMemory)
+		failCall(info, noMemory)
 	}
 	textBatches.Put(b)
 }

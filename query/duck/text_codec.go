@@ -19,7 +19,6 @@ import (
 	"unicode/utf8"
 	"unsafe"
 
-	"github.com/duckdb/duckdb-go/v2/mapping"
 	"github.com/twmb/murmur3"
 	"github.com/zeebo/xxh3"
 )
@@ -87,7 +86,7 @@ func dorisgo_uncompress(info, input, output unsafe.Pointer) {
 		}
 		size := int64(binary.LittleEndian.Uint32(raw))
 		if size > maxUncompressed {
-			mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, "uncompress would make a text longer than 1 MB")
+			failCall(info, "uncompress would make a text longer than 1 MB")
 			return "", false
 		}
 		out, err := io.ReadAll(io.LimitReader(z, size+1))

@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"unsafe"
 
-	"github.com/duckdb/duckdb-go/v2/mapping"
-
 	"dorisgo/value"
 	"dorisgo/value/jsonscan"
 )
@@ -31,7 +29,7 @@ func dorisgo_json_includes(info, input, output unsafe.Pointer) {
 		return answer, true
 	})
 	if left < 0 {
-		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, "the arrays of json_contains are too long to compare")
+		failCall(info, "the arrays of json_contains are too long to compare")
 	}
 }
 

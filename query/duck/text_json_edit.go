@@ -8,8 +8,6 @@ import (
 	"strings"
 	"unsafe"
 
-	"github.com/duckdb/duckdb-go/v2/mapping"
-
 	"dorisgo/value"
 	"dorisgo/value/jsonscan"
 )
@@ -52,7 +50,7 @@ func dorisgo_json_edit(info, input, output unsafe.Pointer) {
 		return jsonEdit{a[1], a[3]}.apply(doc, path), true
 	})
 	if failed != nil {
-		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, failed.Error())
+		failCall(info, failed.Error())
 	}
 }
 

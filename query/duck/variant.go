@@ -67,13 +67,10 @@ func dorisgo_variant_element(info, input, output unsafe.Pointer) {
 // variantNumberFunctions are variant_bigint(v) and variant_double(v). Unlike a cast, a function
 // is called once for each distinct value of a column that has a dictionary.
 func variantNumberFunctions() []function {
-	of := func(name string, result mapping.Type, call unsafe.Pointer) function {
-		return function{
-			name: name, call: call, args: []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeVarchar)}, result: mapping.CreateLogicalType(result),
-			options: []func(mapping.ScalarFunction){mapping.ScalarFunctionSetSpecialHandling},
-		}
+	return []function{
+		ofTexts("variant_bigint", 1, mapping.TypeBigInt, C.dorisgo_variant_bigint),
+		ofTexts("variant_double", 1, mapping.TypeDouble, C.dorisgo_variant_double),
 	}
-	return []function{of("variant_bigint", mapping.TypeBigInt, C.dorisgo_variant_bigint), of("variant_double", mapping.TypeDouble, C.dorisgo_variant_double)}
 }
 
 //export dorisgo_variant_bigint

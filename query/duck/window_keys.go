@@ -25,14 +25,11 @@ import (
 // may send. Such a statement runs with substitutes that do the same, but are not declared volatile.
 
 func stableFunctions() []function {
-	return []function{drawFunction("stable_random"), {
-		name: "stable_error", call: C.dorisgo_stable_error,
-		args: []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeVarchar)}, result: mapping.CreateLogicalType(mapping.TypeSQLNull),
-	}, {
-		name: "late_zero", call: C.dorisgo_late_zero,
-		args: []mapping.LogicalType{mapping.CreateLogicalType(mapping.TypeAny)}, result: mapping.CreateLogicalType(mapping.TypeBigInt),
-		options: []func(mapping.ScalarFunction){mapping.ScalarFunctionSetSpecialHandling},
-	}}
+	return []function{
+		drawFunction("stable_random"),
+		scalar("stable_error", C.dorisgo_stable_error, mapping.TypeSQLNull, mapping.TypeVarchar),
+		scalar("late_zero", C.dorisgo_late_zero, mapping.TypeBigInt, mapping.TypeAny).with(ownNulls),
+	}
 }
 
 const drawnInPlanner = "a random value cannot be a constant"
@@ -42,7 +39,7 @@ const drawnInPlanner = "a random value cannot be a constant"
 //export dorisgo_late_zero
 func dorisgo_late_zero(info, input, output unsafe.Pointer) {
 	if C.dorisgo_is_planning() {
-		mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, drawnInPlanner)
+		failCall(info, drawnInPlanner)
 		return
 	}
 	clear(unsafe.Slice((*int64)(mapping.VectorGetData(mapping.Vector{Ptr: output})), mapping.DataChunkGetSize(mapping.DataChunk{Ptr: input})))
@@ -55,7 +52,7 @@ func dorisgo_stable_error(info, input, output unsafe.Pointer) {
 	messages, valid := vectorOf(chunk, 0), mapping.VectorGetValidity(out)
 	for i := range int(mapping.DataChunkGetSize(chunk)) {
 		if !messages.null(i) {
-			mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, mapping.StringTData(at[mapping.StringT](messages.data, i)))
+			failCall(info, mapping.StringTData(at[mapping.StringT](messages.data, i)))
 			return
 		}
 		*at[uint64](valid, i/64) &^= 1 << (i % 64)

@@ -13,13 +13,7 @@ import (
 // at a time since 1970, which is in UTC or, with local, on the zone's own clocks. The last
 // two arguments are the same in all rows; the zone is named as for moment.
 func zoneFunction() function {
-	return function{
-		name: "zone_offset", call: C.dorisgo_zone_offset,
-		args: []mapping.LogicalType{
-			mapping.CreateLogicalType(mapping.TypeBigInt), mapping.CreateLogicalType(mapping.TypeVarchar), mapping.CreateLogicalType(mapping.TypeBoolean),
-		},
-		result: mapping.CreateLogicalType(mapping.TypeBigInt),
-	}
+	return scalar("zone_offset", C.dorisgo_zone_offset, mapping.TypeBigInt, mapping.TypeBigInt, mapping.TypeVarchar, mapping.TypeBoolean)
 }
 
 //export dorisgo_zone_offset
