@@ -22,16 +22,11 @@ func calendarFunction() function {
 
 //export dorisgo_in_calendar
 func dorisgo_in_calendar(_, input, output unsafe.Pointer) {
-	chunk, out := mapping.DataChunk{Ptr: input}, mapping.Vector{Ptr: output}
-	in := mapping.DataChunkGetVector(chunk, 0)
-	mapping.VectorEnsureValidityWritable(out)
-	from, given := mapping.VectorGetData(in), mapping.VectorGetValidity(in)
-	to, valid := mapping.VectorGetData(out), mapping.VectorGetValidity(out)
-	for i := range int(mapping.DataChunkGetSize(chunk)) {
-		v, bit := *at[int64](from, i), uint64(1)<<(i%64)
-		*at[int64](to, i) = v
-		if given != nil && *at[uint64](given, i/64)&bit == 0 || v < value.MinDateTime || v > value.MaxDateTime {
-			*at[uint64](valid, i/64) &^= bit
+	in, out := vectorOf(mapping.DataChunk{Ptr: input}, 0), writable(output)
+	for i, v := range words(input, 0) {
+		*at[int64](out.data, i) = v
+		if in.null(i) || v < value.MinDateTime || v > value.MaxDateTime {
+			out.setNull(i)
 		}
 	}
 }

@@ -68,16 +68,8 @@ func multiplySmall(chunk mapping.DataChunk, out mapping.Vector) bool {
 		product := at[[2]uint64](result.data, i)
 		product[0], product[1] = lo, hi-uint64(x>>63&y)-uint64(y>>63&x)
 	}
-	for _, valid := range []unsafe.Pointer{a.valid, b.valid} {
-		if valid == nil {
-			continue
-		}
-		mapping.VectorEnsureValidityWritable(out)
-		mask := mapping.VectorGetValidity(out)
-		for i := range (n + 63) / 64 {
-			*at[uint64](mask, i) &= *at[uint64](valid, i)
-		}
-	}
+	a.passNulls(out.Ptr, n)
+	b.passNulls(out.Ptr, n)
 	return true
 }
 
@@ -112,25 +104,22 @@ func eachDecimal(info, input, output unsafe.Pointer, op func(a, b value.Int128, 
 			*at[[2]uint64](result.data, i) = [2]uint64{v.Lo, uint64(v.Hi)}
 		}
 		if null {
-			*at[uint64](result.valid, i/64) &^= 1 << (i % 64)
+			result.setNull(i)
 		}
 	}
 }
 
 // decimals is a vector of DECIMALs.
 type decimals struct {
-	data, valid unsafe.Pointer
-	scale       int
-	width       int // of a value, in bytes
+	vector
+	scale int
+	width int // of a value, in bytes
 }
 
 func decimalsOf(vec mapping.Vector) decimals {
 	t := mapping.VectorGetColumnType(vec)
 	defer mapping.DestroyLogicalType(&t)
-	return decimals{
-		data: mapping.VectorGetData(vec), valid: mapping.VectorGetValidity(vec),
-		scale: int(mapping.DecimalScale(t)), width: decimalWidth(mapping.DecimalWidth(t)),
-	}
+	return decimals{readable(vec), int(mapping.DecimalScale(t)), decimalWidth(mapping.DecimalWidth(t))}
 }
 
 // small returns value i and whether it fits into 64 bits. It avoids calls to stay inlinable.
@@ -151,14 +140,6 @@ func (d *decimals) get(i int) value.Int128 {
 		return value.Int128FromInt64(v)
 	}
 	return wideDecimal(d.data, i)
-}
-
-func (d *decimals) null(i int) bool {
-	return d.valid != nil && *at[uint64](d.valid, i/64)&(1<<(i%64)) == 0
-}
-
-func narrowDecimal[T int16 | int32 | int64](data unsafe.Pointer, i int) value.Int128 {
-	return value.Int128FromInt64(int64(*at[T](data, i)))
 }
 
 func wideDecimal(data unsafe.Pointer, i int) value.Int128 {

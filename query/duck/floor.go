@@ -35,9 +35,5 @@ func dorisgo_floor_time(_, input, output unsafe.Pointer) {
 		}
 		starts[i] = start
 	}
-	if in.valid != nil {
-		mapping.VectorEnsureValidityWritable(out)
-		words := (n + 63) / 64
-		copy(unsafe.Slice((*uint64)(mapping.VectorGetValidity(out)), words), unsafe.Slice((*uint64)(in.valid), words))
-	}
+	in.passNulls(output, n)
 }

@@ -43,9 +43,8 @@ func copyWords(input, output unsafe.Pointer) []int64 {
 	if in.valid == nil {
 		return to
 	}
-	mapping.VectorEnsureValidityWritable(out)
-	n, last := (len(to)+63)/64, int64(0)
-	copy(unsafe.Slice((*uint64)(mapping.VectorGetValidity(out)), n), unsafe.Slice((*uint64)(in.valid), n))
+	in.passNulls(output, len(to))
+	last := int64(0)
 	for i := range to {
 		if in.null(i) {
 			to[i] = last

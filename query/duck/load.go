@@ -130,11 +130,10 @@ func fillVector(vec mapping.Vector, pins *runtime.Pinner, src *block.Column, fro
 	if src.NullCount() == 0 {
 		return
 	}
-	mapping.VectorEnsureValidityWritable(vec)
-	mask := unsafe.Slice((*uint64)(mapping.VectorGetValidity(vec)), (n+63)/64)
+	out := writable(vec.Ptr)
 	for i := range n {
 		if src.IsNull(from + i) {
-			mask[i/64] &^= 1 << (i % 64)
+			out.setNull(i)
 		}
 	}
 }

@@ -66,19 +66,16 @@ func sharedArgument(input unsafe.Pointer) (string, bool) {
 
 // eachWord calls read for the first arguments that are not NULL. The result has values of 8 bytes.
 func eachWord(input, output unsafe.Pointer, read func(text []byte) (word int64, ok bool)) {
-	chunk, out := mapping.DataChunk{Ptr: input}, mapping.Vector{Ptr: output}
-	texts := mapping.DataChunkGetVector(chunk, 0)
-	data, valid := mapping.VectorGetData(texts), mapping.VectorGetValidity(texts)
-	mapping.VectorEnsureValidityWritable(out)
-	result, resultValid := mapping.VectorGetData(out), mapping.VectorGetValidity(out)
+	chunk := mapping.DataChunk{Ptr: input}
+	texts, out := vectorOf(chunk, 0), writable(output)
 	for i := range int(mapping.DataChunkGetSize(chunk)) {
-		if valid == nil || *at[uint64](valid, i/64)&(1<<(i%64)) != 0 {
-			if v, ok := read(bytesAt(data, i)); ok {
-				*at[int64](result, i) = v
+		if !texts.null(i) {
+			if v, ok := read(bytesAt(texts.data, i)); ok {
+				*at[int64](out.data, i) = v
 				continue
 			}
 		}
-		*at[uint64](resultValid, i/64) &^= 1 << (i % 64)
+		out.setNull(i)
 	}
 }
 

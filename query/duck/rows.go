@@ -265,8 +265,31 @@ func (r *Rows) roomFor(chunk mapping.DataChunk, from, to int) *block.Block {
 type vector struct{ data, valid unsafe.Pointer }
 
 func vectorOf(chunk mapping.DataChunk, column int) vector {
-	vec := mapping.DataChunkGetVector(chunk, mapping.IdxT(column))
+	return readable(mapping.DataChunkGetVector(chunk, mapping.IdxT(column)))
+}
+
+func readable(vec mapping.Vector) vector {
 	return vector{mapping.VectorGetData(vec), mapping.VectorGetValidity(vec)}
+}
+
+// writable is a result that may get NULLs.
+func writable(output unsafe.Pointer) vector {
+	mapping.VectorEnsureValidityWritable(mapping.Vector{Ptr: output})
+	return readable(mapping.Vector{Ptr: output})
+}
+
+// setNull needs a vector that is writable.
+func (v vector) setNull(i int) { *at[uint64](v.valid, i/64) &^= 1 << (i % 64) }
+
+// passNulls gives a result the NULLs among the first n values.
+func (v vector) passNulls(output unsafe.Pointer, n int) {
+	if v.valid == nil {
+		return
+	}
+	out := writable(output)
+	for i := range (n + 63) / 64 {
+		*at[uint64](out.valid, i) &= *at[uint64](v.valid, i)
+	}
 }
 
 func (v vector) null(i int) bool {
@@ -333,7 +356,7 @@ const numberBytes = 16
 // listReader appends a list of numbers as an ARRAY.
 func listReader(of value.Type, lists mapping.Vector) func(c *block.Column, data unsafe.Pointer, i int) {
 	child, width := mapping.ListVectorGetChild(lists), of.Width()
-	numbers := vector{mapping.VectorGetData(child), mapping.VectorGetValidity(child)}
+	numbers := readable(child)
 	var text []byte
 	return func(c *block.Column, data unsafe.Pointer, i int) {
 		list := at[listEntry](data, i)
@@ -367,7 +390,7 @@ func integer[T int8 | uint8 | int16 | uint16 | int32 | uint32 | int64](c *block.
 }
 
 func decimal[T int16 | int32 | int64](c *block.Column, data unsafe.Pointer, i int) {
-	c.AppendInt128(narrowDecimal[T](data, i))
+	c.AppendInt128(value.Int128FromInt64(int64(*at[T](data, i))))
 }
 
 func hugeint(c *block.Column, data unsafe.Pointer, i int) {

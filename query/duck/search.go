@@ -82,30 +82,23 @@ func yieldScalars(v []byte, yield func([]byte) bool) bool {
 
 // eachMatch asks matches about the rows in which neither the text nor the query is NULL.
 func eachMatch(info, input, output unsafe.Pointer, matches func(*fulltext.Query, []byte) bool) {
-	chunk, out := mapping.DataChunk{Ptr: input}, mapping.Vector{Ptr: output}
-	mapping.VectorEnsureValidityWritable(out)
-	valid, results := mapping.VectorGetValidity(out), mapping.VectorGetData(out)
-	var data, masks [4]unsafe.Pointer
-	for c := range data {
-		v := mapping.DataChunkGetVector(chunk, mapping.IdxT(c))
-		data[c], masks[c] = mapping.VectorGetData(v), mapping.VectorGetValidity(v)
-	}
-	null := func(c, i int) bool { return masks[c] != nil && *at[uint64](masks[c], i/64)&(1<<(i%64)) == 0 }
+	chunk, out := mapping.DataChunk{Ptr: input}, writable(output)
+	texts, queries, modes, analyzers := vectorOf(chunk, 0), vectorOf(chunk, 1), vectorOf(chunk, 2), vectorOf(chunk, 3)
 	var s *search
 	defer func() { s.release() }()
 	for i := range int(mapping.DataChunkGetSize(chunk)) {
-		if null(0, i) || null(1, i) {
-			*at[uint64](valid, i/64) &^= 1 << (i % 64)
+		if texts.null(i) || queries.null(i) {
+			out.setNull(i)
 			continue
 		}
-		if text := bytesAt(data[1], i); s == nil || s.text != string(text) {
+		if text := bytesAt(queries.data, i); s == nil || s.text != string(text) {
 			var err error
-			if s, err = newSearch(searchKey{string(text), string(bytesAt(data[2], i)), string(bytesAt(data[3], i))}); err != nil {
+			if s, err = newSearch(searchKey{string(text), string(bytesAt(modes.data, i)), string(bytesAt(analyzers.data, i))}); err != nil {
 				failCall(info, err.Error())
 				return
 			}
 		}
-		*at[bool](results, i) = matches(s.Query, bytesAt(data[0], i))
+		*at[bool](out.data, i) = matches(s.Query, bytesAt(texts.data, i))
 	}
 }
 

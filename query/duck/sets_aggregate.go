@@ -163,8 +163,7 @@ func dorisgo_set_init(_, state unsafe.Pointer) { *(*cgo.Handle)(state) = 0 }
 //export dorisgo_set_update
 func dorisgo_set_update(info, input, states unsafe.Pointer) {
 	chunk := mapping.DataChunk{Ptr: input}
-	v := mapping.DataChunkGetVector(chunk, 0)
-	data, valid := mapping.VectorGetData(v), mapping.VectorGetValidity(v)
+	texts := vectorOf(chunk, 0)
 	type addition struct {
 		state *cgo.Handle
 		text  textAddress
@@ -172,10 +171,10 @@ func dorisgo_set_update(info, input, states unsafe.Pointer) {
 	added := map[addition]bool{}
 	idempotent := setAggregates[aggregateOf(info).index].idempotent
 	addToStates(info, states, int(mapping.DataChunkGetSize(chunk)), func(row int) []byte {
-		if valid != nil && *at[uint64](valid, row/64)&(1<<(row%64)) == 0 {
+		if texts.null(row) {
 			return nil
 		}
-		text := bytesAt(data, row)
+		text := bytesAt(texts.data, row)
 		if idempotent && len(text) >= longSet {
 			a := addition{handleAt(states, row), addressOf(text)}
 			if added[a] {
@@ -198,18 +197,16 @@ func dorisgo_set_combine(info, sources, targets unsafe.Pointer, count C.uint64_t
 
 //export dorisgo_set_finalize
 func dorisgo_set_finalize(info, states, result unsafe.Pointer, count, offset C.uint64_t) {
-	out := mapping.Vector{Ptr: result}
-	mapping.VectorEnsureValidityWritable(out)
-	valid := mapping.VectorGetValidity(out)
+	out := writable(result)
 	var text []byte
 	for i := range int(count) {
 		row := int(offset) + i
 		text = appendState(text[:0], handleAt(states, i))
 		if len(text) == 0 {
-			*at[uint64](valid, row/64) &^= 1 << (row % 64)
+			out.setNull(row)
 			continue
 		}
-		if ok := assign(out, row, unsafe.String(&text[0], len(text))); !ok {
+		if ok := assign(mapping.Vector{Ptr: result}, row, unsafe.String(&text[0], len(text))); !ok {
 			failAggregate(info, noMemory)
 			return
 		}

@@ -67,20 +67,14 @@ func wrapSumFunction() function {
 
 //export dorisgo_wrap_sum
 func dorisgo_wrap_sum(_, input, output unsafe.Pointer) {
-	chunk, out := mapping.DataChunk{Ptr: input}, mapping.Vector{Ptr: output}
-	mapping.VectorEnsureValidityWritable(out)
-	var args [4]decimals
-	for i := range args {
-		vec := mapping.DataChunkGetVector(chunk, mapping.IdxT(i))
-		args[i] = decimals{data: mapping.VectorGetData(vec), valid: mapping.VectorGetValidity(vec), width: 16}
-	}
-	data, valid := mapping.VectorGetData(out), mapping.VectorGetValidity(out)
+	chunk, out := mapping.DataChunk{Ptr: input}, writable(output)
+	high, low, least, most := vectorOf(chunk, 0), vectorOf(chunk, 1), vectorOf(chunk, 2), vectorOf(chunk, 3)
 	for i := range int(mapping.DataChunkGetSize(chunk)) {
-		if args[0].null(i) {
-			*at[uint64](valid, i/64) &^= 1 << (i % 64)
+		if high.null(i) {
+			out.setNull(i)
 			continue
 		}
-		v := value.WrapSum(args[0].get(i), args[1].get(i), args[2].get(i), args[3].get(i))
-		*at[[2]uint64](data, i) = [2]uint64{v.Lo, uint64(v.Hi)}
+		v := value.WrapSum(wideDecimal(high.data, i), wideDecimal(low.data, i), wideDecimal(least.data, i), wideDecimal(most.data, i))
+		*at[[2]uint64](out.data, i) = [2]uint64{v.Lo, uint64(v.Hi)}
 	}
 }

@@ -207,9 +207,7 @@ func eachBytes(info, input, output unsafe.Pointer, f func(args [][]byte) ([]byte
 
 // eachRow calls f for the rows without a NULL among their texts. The others become NULL, as do those that f refuses.
 func eachRow(input, output unsafe.Pointer, f func(row int, args [][]byte) bool) {
-	chunk, out := mapping.DataChunk{Ptr: input}, mapping.Vector{Ptr: output}
-	mapping.VectorEnsureValidityWritable(out)
-	valid := mapping.VectorGetValidity(out)
+	chunk, out := mapping.DataChunk{Ptr: input}, writable(output)
 	args := make([][]byte, mapping.DataChunkGetColumnCount(chunk))
 	vectors := make([]vector, len(args))
 	for c := range vectors {
@@ -223,7 +221,7 @@ func eachRow(input, output unsafe.Pointer, f func(row int, args [][]byte) bool) 
 			}
 		}
 		if !ok || !f(i, args) {
-			*at[uint64](valid, i/64) &^= 1 << (i % 64)
+			out.setNull(i)
 		}
 	}
 }

@@ -47,15 +47,14 @@ func dorisgo_late_zero(info, input, output unsafe.Pointer) {
 
 //export dorisgo_stable_error
 func dorisgo_stable_error(info, input, output unsafe.Pointer) {
-	chunk, out := mapping.DataChunk{Ptr: input}, mapping.Vector{Ptr: output}
-	mapping.VectorEnsureValidityWritable(out)
-	messages, valid := vectorOf(chunk, 0), mapping.VectorGetValidity(out)
+	chunk, out := mapping.DataChunk{Ptr: input}, writable(output)
+	messages := vectorOf(chunk, 0)
 	for i := range int(mapping.DataChunkGetSize(chunk)) {
 		if !messages.null(i) {
 			failCall(info, mapping.StringTData(at[mapping.StringT](messages.data, i)))
 			return
 		}
-		*at[uint64](valid, i/64) &^= 1 << (i % 64)
+		out.setNull(i)
 	}
 }
 
