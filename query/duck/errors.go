@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"regexp"
+	"slices"
 	"strings"
 
 	"dorisgo/doriserr"
@@ -14,12 +15,16 @@ type engineError struct{ msg string }
 
 func (e *engineError) Error() string { return e.msg }
 
+// isOfClass reports whether DuckDB has failed with one of some kinds of error. For a statement that is being planned,
+// its C interface tells the kind only as the start of the text.
+func isOfClass(err error, classes ...string) bool {
+	e, ok := errors.AsType[*engineError](err)
+	return ok && slices.ContainsFunc(classes, func(class string) bool { return strings.HasPrefix(e.msg, class+" Error") })
+}
+
 // invalidates reports whether DuckDB refuses all further work on the instance
 // after this error.
-func invalidates(err error) bool {
-	e, ok := errors.AsType[*engineError](err)
-	return ok && (strings.HasPrefix(e.msg, "FATAL Error") || strings.HasPrefix(e.msg, "INTERNAL Error"))
-}
+func invalidates(err error) bool { return isOfClass(err, "FATAL", "INTERNAL") }
 
 // wasInvalid reports whether the instance had been invalidated before, by
 // somebody else's query: nothing was done and a new instance may be tried.

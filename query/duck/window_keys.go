@@ -11,10 +11,10 @@ import "C"
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"regexp"
+	"slices"
 	"strings"
 	"unsafe"
 
@@ -32,6 +32,7 @@ func stableFunctions() []function {
 	}
 }
 
+// drawnInPlanner is our own error, of which only the text passes through DuckDB.
 const drawnInPlanner = "a random value cannot be a constant"
 
 // dorisgo_late_zero ignores its argument. It fails in the planner, which then leaves the expression around the call to the execution.
@@ -61,12 +62,12 @@ func dorisgo_stable_error(info, input, output unsafe.Pointer) {
 // queryWithAnyKeys is query for a statement whose windows may have volatile keys.
 func (c *conn) queryWithAnyKeys(ctx context.Context, sql string) (mapping.Result, error) {
 	res, err := c.query(ctx, sql)
-	if !isBinderError(err) || !strings.Contains(err.Error(), "window expressions cannot be volatile") {
+	if !isOfClass(err, "Binder") || !hasVolatileKeys(sql) {
 		return res, err
 	}
 	operands := rowOperands(sql)
 	res, err = c.query(ctx, withStableKeys(sql, func(query int) string { return operands[query] }))
-	if isBinderError(err) { // a SELECT of one row has no such operand
+	if isOfClass(err, "Binder") { // a SELECT of one row has no such operand
 		res, err = c.query(ctx, withStableKeys(sql, func(int) string { return "0" }))
 	}
 	if err != nil && strings.Contains(err.Error(), drawnInPlanner) { // last, since windows with subqueries share no draws
@@ -75,9 +76,15 @@ func (c *conn) queryWithAnyKeys(ctx context.Context, sql string) (mapping.Result
 	return res, err
 }
 
-func isBinderError(err error) bool {
-	e, ok := errors.AsType[*engineError](err)
-	return ok && strings.HasPrefix(e.msg, "Binder Error")
+// volatileCalls are the windowTokens that DuckDB refuses in a key.
+var volatileCalls = []string{"random()", "uuid()", "seeded_random(", "error("}
+
+func hasVolatileKeys(sql string) (found bool) {
+	replaceTokens(sql, func(token string, at place) string {
+		found = found || at.inWindow && slices.Contains(volatileCalls, token)
+		return token
+	})
+	return found
 }
 
 // windowTokens matches quoted texts and names, parentheses, and the words that the substitution depends on.
