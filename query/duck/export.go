@@ -44,18 +44,21 @@ func (d *DB) ExportParquet(ctx context.Context, path, codec string, cols []value
 
 // selectExported reads the relation "rows". A TIME becomes a text, as Parquet's ends at 24:00.
 func selectExported(cols []value.Column) string {
-	var times []string
-	for _, c := range cols {
-		if c.Type.Kind == value.Time {
-			times = append(times, fmt.Sprintf("CAST(to_microseconds(%s) AS VARCHAR) AS %[1]s", quoteIdent(c.Name)))
-		} else if c.Type.IsInstant() {
-			times = append(times, fmt.Sprintf("make_timestamptz(epoch_us(%s)) AS %[1]s", quoteIdent(c.Name)))
+	list := make([]string, len(cols))
+	for i, c := range cols {
+		name := quoteIdent(c.Name)
+		switch {
+		case c.Type.Kind == value.Time:
+			list[i] = fmt.Sprintf("CAST(to_microseconds(%s) AS VARCHAR) AS %[1]s", name)
+		case c.Type.IsInstant():
+			list[i] = fmt.Sprintf("make_timestamptz(epoch_us(%s)) AS %[1]s", name)
+		case fileType(c.Type) != c.Type.EngineName():
+			list[i] = fmt.Sprintf("CAST(%s AS %s) AS %[1]s", name, fileType(c.Type))
+		default:
+			list[i] = name
 		}
 	}
-	if times == nil {
-		return selectStored(cols)
-	}
-	return "SELECT * REPLACE (" + strings.Join(times, ", ") + ") FROM (" + selectStored(cols) + ")"
+	return "SELECT " + strings.Join(list, ", ") + ` FROM "rows"`
 }
 
 // copyRows writes the rows of s to a Parquet file. query selects from "rows", which has cols,

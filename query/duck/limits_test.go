@@ -71,12 +71,13 @@ func TestLimitsOfTypes(t *testing.T) {
 		if _, err := c.fillTable(ctx, "rows", cols, sequence(blocks)); err != nil {
 			return err
 		}
-		ids := make([]string, len(cols))
+		ids, stored := make([]string, len(cols)), make([]string, len(cols))
 		for i, col := range cols {
+			stored[i] = fmt.Sprintf("CAST(%s AS %s) AS %[1]s", quoteIdent(col.Name), fileType(col.Type))
 			ids[i] = fmt.Sprintf("%s: %d", quoteIdent(col.Name), col.UniqueID)
 		}
-		return c.exec(ctx, fmt.Sprintf("COPY (%s) TO %s (FORMAT parquet, PARQUET_VERSION V1, COMPRESSION zstd, FIELD_IDS {%s})",
-			selectStored(cols), quoteString(old), strings.Join(ids, ", ")))
+		return c.exec(ctx, fmt.Sprintf("COPY (SELECT %s FROM \"rows\") TO %s (FORMAT parquet, PARQUET_VERSION V1, COMPRESSION zstd, FIELD_IDS {%s})",
+			strings.Join(stored, ", "), quoteString(old), strings.Join(ids, ", ")))
 	}); err != nil {
 		t.Fatal(err)
 	}

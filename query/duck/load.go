@@ -20,16 +20,11 @@ var vectorSize = int(mapping.VectorSize())
 // createTable makes the TEMP table name with one column for each of cols. It
 // belongs to the connection.
 func (c *conn) createTable(ctx context.Context, name string, cols []value.Column) error {
-	var sb strings.Builder
-	sb.WriteString("CREATE TEMP TABLE " + quoteIdent(name) + " (")
+	list := make([]string, len(cols))
 	for i, col := range cols {
-		if i > 0 {
-			sb.WriteString(", ")
-		}
-		sb.WriteString(quoteIdent(col.Name) + " " + col.Type.EngineName())
+		list[i] = quoteIdent(col.Name) + " " + col.Type.EngineName()
 	}
-	sb.WriteString(")")
-	return c.exec(ctx, sb.String())
+	return c.exec(ctx, "CREATE TEMP TABLE "+quoteIdent(name)+" ("+strings.Join(list, ", ")+")")
 }
 
 // fillTable copies blocks to the end of a TEMP table made by createTable and

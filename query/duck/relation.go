@@ -176,39 +176,33 @@ func (c *conn) scans(in *TableInput) (out []string) {
 // for people: the schema map gives each id its present name, and its present type, to which
 // the reader converts a column that was widened. virtual are further columns that DuckDB's reader has.
 func scanFiles(cols []value.Column, list []File, rowNumbers bool, virtual ...string) string {
-	var sel, schema strings.Builder
+	var sel, schema []string
 	read := slices.DeleteFunc(slices.Clone(cols), hasPath)
-	for i, col := range cols {
-		if i > 0 {
-			sel.WriteString(", ")
-		}
+	for _, col := range cols {
 		switch name := quoteIdent(col.Name); {
 		case hasPath(col):
 			var documents string
 			read, documents = withDocuments(read, col)
-			fmt.Fprintf(&sel, "variant_at(f.%s, %s) AS %s", quoteIdent(documents), quoteString(string(col.Path)), name)
+			sel = append(sel, fmt.Sprintf("variant_at(f.%s, %s) AS %s", quoteIdent(documents), quoteString(string(col.Path)), name))
 		case fileType(col.Type) != col.Type.EngineName():
-			fmt.Fprintf(&sel, "CAST(f.%s AS %s) AS %s", name, col.Type.EngineName(), name)
+			sel = append(sel, fmt.Sprintf("CAST(f.%s AS %s) AS %s", name, col.Type.EngineName(), name))
 		default:
-			fmt.Fprintf(&sel, "f.%s", name)
+			sel = append(sel, "f."+name)
 		}
 	}
-	for i, col := range read {
-		if i > 0 {
-			schema.WriteString(", ")
-		}
+	for _, col := range read {
 		typ, def := fileType(col.Type), "CAST(NULL AS VARCHAR)"
 		if col.Default != nil {
 			def = textSQL(engineText(col.Type, *col.Default))
 		}
-		fmt.Fprintf(&schema, "%d: {name: %s, type: %s, default_value: %s}",
-			col.UniqueID, quoteString(col.Name), quoteString(typ), def)
+		schema = append(schema, fmt.Sprintf("%d: {name: %s, type: %s, default_value: %s}", col.UniqueID, quoteString(col.Name), quoteString(typ), def))
 	}
 	for _, name := range virtual {
-		sel.WriteString(", f." + name)
+		sel = append(sel, "f."+name)
 	}
-	from := skipping(cols, list, rowNumbers, func(list []File, rowNumbers bool) string { return readFiles(list, schema.String(), rowNumbers) })
-	return "SELECT " + sel.String() + " FROM " + from + " AS f"
+	entries := strings.Join(schema, ", ")
+	from := skipping(cols, list, rowNumbers, func(list []File, rowNumbers bool) string { return readFiles(list, entries, rowNumbers) })
+	return "SELECT " + strings.Join(sel, ", ") + " FROM " + from + " AS f"
 }
 
 // readFiles is the call of read_parquet with the entries of a schema map.
