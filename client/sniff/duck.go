@@ -126,7 +126,7 @@ func (f *File) readParquet(ctx context.Context, use func(*duck.ForeignFile, *duc
 		for i := range all {
 			all[i] = i
 		}
-		result, err := file.Read(ctx, all)
+		result, err := file.ReadAs(ctx, all, nil)
 		if err != nil {
 			return err
 		}

@@ -134,6 +134,3 @@ func (c *conn) query(ctx context.Context, sql string) (res mapping.Result, err e
 	})
 	return res, err
 }
-
-func destroy(res *mapping.Result)           { mapping.DestroyResult(res) }
-func destroyChunk(chunk *mapping.DataChunk) { mapping.DestroyDataChunk(chunk) }

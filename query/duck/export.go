@@ -38,7 +38,7 @@ func (d *DB) ExportParquet(ctx context.Context, path, codec string, cols []value
 	}
 	defer s.Close()
 	return d.run(ctx, func(ctx context.Context, c *conn) error {
-		return c.copyRows(ctx, s, o.PieceBytes, cols, selectExported(cols), path, "COMPRESSION "+quoteString(codec))
+		return c.copyRows(ctx, s, o.PieceBytes, cols, path, codec)
 	})
 }
 
@@ -61,9 +61,8 @@ func selectExported(cols []value.Column) string {
 	return "SELECT " + strings.Join(list, ", ") + ` FROM "rows"`
 }
 
-// copyRows writes the rows of s to a Parquet file. query selects from "rows", which has cols,
-// and options are further ones of COPY.
-func (c *conn) copyRows(ctx context.Context, s *extsort.Sorter, pieceBytes int, cols []value.Column, query, path, options string) error {
+// copyRows writes the rows of s, which have cols, to a Parquet file.
+func (c *conn) copyRows(ctx context.Context, s *extsort.Sorter, pieceBytes int, cols []value.Column, path, codec string) error {
 	next, err := s.Rows()
 	if err != nil {
 		return err
@@ -76,7 +75,7 @@ func (c *conn) copyRows(ctx context.Context, s *extsort.Sorter, pieceBytes int, 
 	// DuckDB limits row groups by bytes only if it need not keep the order. It does all the
 	// same, since this feed is read by one task.
 	return c.exec(ctx, fmt.Sprintf("SET SESSION preserve_insertion_order=false; COPY (%s) TO %s "+
-		"(FORMAT parquet, USE_TMP_FILE false, ROW_GROUP_SIZE_BYTES %d, %s)", query, quoteString(path), pieceBytes, options))
+		"(FORMAT parquet, USE_TMP_FILE false, ROW_GROUP_SIZE_BYTES %d, COMPRESSION %s)", selectExported(cols), quoteString(path), pieceBytes, quoteString(codec)))
 }
 
 // sortedRows serves a single scan of all columns, in their order.

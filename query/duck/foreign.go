@@ -84,14 +84,9 @@ func (f *ForeignFile) wrong(err error) error {
 	return err
 }
 
-// Read starts reading columns by their index; the caller closes the result,
-// which holds a slot of the DB.
-func (f *ForeignFile) Read(ctx context.Context, columns []int) (*ForeignRows, error) {
-	return f.ReadAs(ctx, columns, nil)
-}
-
-// ReadAs is Read, but numbers that already have the type wanted for their column come as
-// they are. Dates stay texts, since the engine allows years that Doris does not.
+// ReadAs starts reading columns by their index; the caller closes the result, which holds a slot of the DB.
+// They come as texts, except for numbers that already have the type wanted for their column. wanted may be nil.
+// Dates stay texts, since the engine allows years that Doris does not.
 func (f *ForeignFile) ReadAs(ctx context.Context, columns []int, wanted []value.Type) (*ForeignRows, error) {
 	return f.read(ctx, columns, &Query{}, func(i int, c foreignColumn) string {
 		if wanted != nil && c.typ == wanted[i].EngineName() && !slices.Contains([]value.Kind{value.Date, value.DateTime, value.Time}, wanted[i].Kind) {
@@ -101,7 +96,7 @@ func (f *ForeignFile) ReadAs(ctx context.Context, columns []int, wanted []value.
 	})
 }
 
-// ReadValues is Read, but a column for which a type is wanted may come as values of the nearest type to its own.
+// ReadValues is ReadAs, but a column for which a type is wanted may come as values of the nearest type to its own.
 // They are not checked against the range of that type. Only numbers, times, and lists of the wanted numbers come so.
 func (f *ForeignFile) ReadValues(ctx context.Context, columns []int, wanted []value.Type) (*ForeignRows, error) {
 	q := &Query{Types: make([]value.Type, len(columns)), unchecked: true}
@@ -149,7 +144,7 @@ func (f *ForeignFile) read(ctx context.Context, columns []int, q *Query, exprOf 
 	return &ForeignRows{file: file, rows: rows, columns: columns}, nil
 }
 
-// FirstCut is the first time of a column whose nanoseconds Read cuts off, or "".
+// FirstCut is the first time of a column whose nanoseconds a read cuts off, or "".
 func (f *ForeignFile) FirstCut(ctx context.Context, column int) (text string, err error) {
 	c := f.cols[column]
 	if c.nested() || !strings.HasPrefix(c.typ, "TIMESTAMP") || !strings.HasSuffix(c.typ, "_NS") {

@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
-	"io"
 	"os"
 	"regexp"
 	"slices"
@@ -121,23 +119,15 @@ func (f *ForeignFile) readSchema(ctx context.Context) error {
 
 // each visits the rows of a query about the file.
 func (f *ForeignFile) each(ctx context.Context, sql string, visit func(b *block.Block, row int)) error {
-	rows, err := f.db.Query(ctx, &Query{SQL: sql})
-	if err != nil {
-		return f.wrong(err)
-	}
-	defer rows.Close()
-	for {
-		b, err := rows.Next(ctx)
-		switch {
-		case errors.Is(err, io.EOF):
-			return nil
-		case err != nil:
+	for b, err := range f.db.Blocks(ctx, &Query{SQL: sql}) {
+		if err != nil {
 			return f.wrong(err)
 		}
 		for i := range b.Rows() {
 			visit(b, i)
 		}
 	}
+	return nil
 }
 
 // check refuses a column that would not arrive as it was written.

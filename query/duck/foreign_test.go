@@ -30,7 +30,7 @@ func foreign(t testing.TB, d *DB, dir, name, query string) string {
 // read is all rows of some columns, values separated by " | ".
 func readForeign(t testing.TB, f *ForeignFile, columns ...int) (rows []string, err error) {
 	t.Helper()
-	r, err := f.Read(t.Context(), columns)
+	r, err := f.ReadAs(t.Context(), columns, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -90,21 +90,16 @@ func (c *conn) appendChunk(ctx context.Context, app mapping.Appender, chunk mapp
 	var pins runtime.Pinner
 	defer pins.Unpin()
 	mapping.DataChunkReset(chunk)
-	fillChunk(chunk, &pins, b, from, to)
+	for i := range b.NumCols() {
+		fillVector(mapping.DataChunkGetVector(chunk, mapping.IdxT(i)), &pins, b.Col(i), from, to)
+	}
+	mapping.DataChunkSetSize(chunk, mapping.IdxT(to-from))
 	return c.call(ctx, func() error {
 		if mapping.AppendDataChunk(app, chunk) == mapping.StateError {
 			return appendError(app)
 		}
 		return nil
 	})
-}
-
-// fillChunk writes rows [from, to) of b to an empty chunk of the same types.
-func fillChunk(chunk mapping.DataChunk, pins *runtime.Pinner, b *block.Block, from, to int) {
-	for i := range b.NumCols() {
-		fillVector(mapping.DataChunkGetVector(chunk, mapping.IdxT(i)), pins, b.Col(i), from, to)
-	}
-	mapping.DataChunkSetSize(chunk, mapping.IdxT(to-from))
 }
 
 // fillVector writes values [from, to) of src to a vector of the same type.

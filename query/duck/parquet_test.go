@@ -39,6 +39,10 @@ func (d *DB) codec() rowfile.Codec {
 	return c
 }
 
+func sequence(blocks []*block.Block) iter.Seq2[*block.Block, error] {
+	return (&TableInput{Blocks: blocks}).HotRows()
+}
+
 func (d *DB) writeFile(ctx context.Context, path string, cols []value.Column, blocks iter.Seq2[*block.Block, error], sortCols []int) (parquet.Info, error) {
 	return d.codec().Write(ctx, path, &rowfile.Spec{Columns: cols, Blocks: blocks, SortKey: sortCols})
 }

@@ -125,7 +125,7 @@ func (p *Prepared) run(ctx context.Context, in *block.Block, mostBytes int) (out
 		}
 		return nil
 	})
-	defer destroy(&r.res)
+	defer mapping.DestroyResult(&r.res)
 	if err != nil {
 		return nil, err
 	}

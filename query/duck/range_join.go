@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/duckdb/duckdb-go/v2/mapping"
+
 	"dorisgo/block"
 )
 
@@ -116,14 +118,14 @@ func (c *conn) define(ctx context.Context, sql string) error {
 	if err != nil {
 		return err
 	}
-	defer destroy(&res)
+	defer mapping.DestroyResult(&res)
 	// The statement commits once its result has been read to the end.
 	for rows := (&Rows{conn: c, res: res, ctx: ctx}); ; {
 		chunk, err := rows.fetch(ctx)
 		if err != nil || chunk.Ptr == nil {
 			return err
 		}
-		destroyChunk(&chunk)
+		mapping.DestroyDataChunk(&chunk)
 	}
 }
 

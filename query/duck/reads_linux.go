@@ -33,7 +33,7 @@ func startWatch(ctx context.Context, f *File) (watch, error) {
 	defer C.free(unsafe.Pointer(path))
 	file := C.duck_watch(path, C.int64_t(sums.Size), unsafe.Pointer(unsafe.SliceData(sums.Blocks)), C.size_t(len(sums.Blocks)))
 	if file == nil {
-		return watch{}, &engineError{"Out of Memory Error: " + noMemory}
+		return watch{}, errNoMemory
 	}
 	var ranges []C.int64_t
 	for _, e := range f.trace.extents {
@@ -42,7 +42,7 @@ func startWatch(ctx context.Context, f *File) (watch, error) {
 	traced := C.duck_trace(file, unsafe.SliceData(ranges), C.size_t(len(f.trace.extents)))
 	if traced == 0 {
 		C.duck_unwatch(file)
-		return watch{}, &engineError{"Out of Memory Error: " + noMemory}
+		return watch{}, errNoMemory
 	}
 	return watch{file, C.duck_failures(file), f.trace}, nil
 }

@@ -230,25 +230,14 @@ func pathList(files []File) string {
 
 // HotRows are Blocks, then Rows.
 func (in *TableInput) HotRows() iter.Seq2[*block.Block, error] {
-	if in.Rows == nil {
-		return sequence(in.Blocks)
-	}
 	return func(yield func(*block.Block, error) bool) {
 		for _, b := range in.Blocks {
 			if !yield(b, nil) {
 				return
 			}
 		}
-		in.Rows(yield)
-	}
-}
-
-func sequence(blocks []*block.Block) func(func(*block.Block, error) bool) {
-	return func(yield func(*block.Block, error) bool) {
-		for _, b := range blocks {
-			if !yield(b, nil) {
-				return
-			}
+		if in.Rows != nil {
+			in.Rows(yield)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package duck
 import (
 	"context"
 	"encoding/binary"
-	"fmt"
 	"io"
 	"math"
 	"unsafe"
@@ -407,12 +406,4 @@ func bytesAt(data unsafe.Pointer, i int) []byte {
 		return p[4 : 4+n]
 	}
 	return unsafe.Slice(*(**byte)(unsafe.Pointer(&p[8])), n)
-}
-
-func errColumns(table string, got, want int) error {
-	return fmt.Errorf("duck: a block of relation %q has %d columns, want %d", table, got, want)
-}
-
-func errType(column string, got, want value.Type) error {
-	return fmt.Errorf("duck: column %q has type %s in a block, want %s", column, got, want)
 }

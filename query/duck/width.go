@@ -3,6 +3,7 @@ package duck
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"dorisgo/block"
@@ -59,11 +60,11 @@ func (c *conn) fitBuffers(ctx context.Context, q *Query) error {
 // checkBlock refuses a block whose columns are not cols.
 func checkBlock(table string, b *block.Block, cols []value.Column) error {
 	if b.NumCols() != len(cols) {
-		return errColumns(table, b.NumCols(), len(cols))
+		return fmt.Errorf("duck: a block of relation %q has %d columns, want %d", table, b.NumCols(), len(cols))
 	}
 	for i, col := range cols {
 		if t := b.Col(i).Type(); t.Kind != col.Type.Kind || t.Scale != col.Type.Scale || t.Kind == value.Decimal && decimalWidth(t.Precision) != decimalWidth(col.Type.Precision) {
-			return errType(col.Name, t, col.Type)
+			return fmt.Errorf("duck: column %q has type %s in a block, want %s", col.Name, t, col.Type)
 		}
 	}
 	return nil
