@@ -6,11 +6,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
+	"dorisgo/internal/batch"
 	"dorisgo/internal/share"
 	"dorisgo/load"
 	"dorisgo/query/duck"
@@ -31,7 +33,7 @@ type Expressions struct {
 
 	lifetime context.Context
 	end      context.CancelCauseFunc
-	wg       sync.WaitGroup
+	rounds   *batch.Batcher[*program, round]
 
 	mu       sync.Mutex
 	db       *duck.DB
@@ -42,7 +44,7 @@ type Expressions struct {
 // NewExpressions makes an Expressions whose engine is opened when the first
 // expression comes: most nodes never see one. It owns the engine.
 func NewExpressions(open func() (*duck.DB, error)) *Expressions {
-	e := &Expressions{open: open, reads: share.NewQueue(ParquetReads)}
+	e := &Expressions{open: open, reads: share.NewQueue(ParquetReads), rounds: batch.New[*program](batch.Options[round]{Run: (*round).run})}
 	e.programs, _ = simplelru.NewLRU[string, *program](maxPrograms, nil) //nolint:errcheck // the size is positive
 	e.lifetime, e.end = context.WithCancelCause(context.Background())
 	return e
@@ -51,10 +53,13 @@ func NewExpressions(open func() (*duck.DB, error)) *Expressions {
 // Close ends what runs and closes the engine.
 func (e *Expressions) Close() error {
 	e.mu.Lock()
+	first := !e.closed
 	e.closed = true
 	e.mu.Unlock()
 	e.end(stopping())
-	e.wg.Wait()
+	if first {
+		e.rounds.Close()
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, p := range e.programs.Values() {
@@ -259,11 +264,8 @@ type program struct {
 	// prober is the Prober, or nil. It takes a connection only when a row gives cause.
 	prober *program
 
-	mu      sync.Mutex
-	waiting []*evaluation
-	running bool
 	// retired programs hold no connection between runs.
-	retired bool
+	retired, running atomic.Bool
 }
 
 // evaluation is one request's rows.
@@ -278,11 +280,8 @@ type evaluation struct {
 // retire is called for a program that no one will find any more; who has it may
 // still use it.
 func (p *program) retire() {
-	p.mu.Lock()
-	p.retired = true
-	idle := !p.running
-	p.mu.Unlock()
-	if idle {
+	p.retired.Store(true)
+	if !p.running.Load() {
 		p.prepared.Release()
 	}
 	if p.prober != nil {
@@ -299,8 +298,8 @@ func (p *program) close() {
 
 func (p *program) eval(ctx context.Context, in *block.Block) (*block.Block, error) {
 	v := &evaluation{ctx: ctx, in: in, done: make(chan struct{})}
-	if err := p.join(v); err != nil {
-		return nil, err
+	if b, first := p.e.rounds.Join(p, func(r *round) bool { return r.add(p, v) }); first {
+		p.e.rounds.Go(b)
 	}
 	select {
 	case <-v.done:
@@ -311,84 +310,58 @@ func (p *program) eval(ctx context.Context, in *block.Block) (*block.Block, erro
 	}
 }
 
-func (p *program) join(v *evaluation) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.waiting = append(p.waiting, v)
-	if p.running {
-		return nil
-	}
-	// Close waits for runs, so none may start behind it.
-	p.e.mu.Lock()
-	defer p.e.mu.Unlock()
-	if p.e.closed {
-		p.waiting = nil
-		return stopping()
-	}
-	p.running = true
-	p.e.wg.Go(p.run)
-	return nil
-}
-
 // maxBatchBytes bounds what is evaluated together.
 const maxBatchBytes = 8 << 20
 
-// run evaluates until no one waits.
-func (p *program) run() {
-	for {
-		batch := p.take()
-		if batch == nil {
-			return
-		}
-		p.evaluate(batch)
-	}
+// round is the requests that a program evaluates together, in order.
+type round struct {
+	program     *program
+	requests    []*evaluation
+	rows, bytes int
 }
 
-// take is the next requests, in order, that are evaluated together.
-func (p *program) take() (batch []*evaluation) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	rows, bytes, n := 0, 0, 0
-	for _, v := range p.waiting {
-		rows, bytes = rows+v.in.Rows(), bytes+v.in.Bytes()
-		if n > 0 && (rows > load.MaxBatch || bytes > maxBatchBytes) {
-			break
-		}
-		n++
+// add reports whether the round has room for a request.
+func (r *round) add(p *program, v *evaluation) bool {
+	rows, bytes := r.rows+v.in.Rows(), r.bytes+v.in.Bytes()
+	if r.requests != nil && (rows > load.MaxBatch || bytes > maxBatchBytes) {
+		return false
 	}
-	if n == 0 {
-		p.running, p.waiting = false, nil
-		if p.retired {
-			p.prepared.Release()
-		}
-		return nil
+	*r = round{p, append(r.requests, v), rows, bytes}
+	return true
+}
+
+func (r *round) run() {
+	p := r.program
+	p.running.Store(true)
+	p.evaluate(r.requests)
+	p.running.Store(false)
+	if p.retired.Load() {
+		p.prepared.Release()
 	}
-	batch, p.waiting = p.waiting[:n:n], p.waiting[n:]
-	return batch
 }
 
 // evaluate runs a batch. If it fails, each request has its own try: it pays for
 // its own rows alone.
-func (p *program) evaluate(batch []*evaluation) {
-	if len(batch) == 1 {
-		v := batch[0]
-		v.out, v.err = p.attempt(batch, v.in)
+func (p *program) evaluate(requests []*evaluation) {
+	if len(requests) == 1 {
+		v := requests[0]
+		v.out, v.err = p.attempt(requests, v.in)
 		close(v.done)
 		return
 	}
-	all := block.New(batch[0].in.Types())
-	for _, v := range batch {
+	all := block.New(requests[0].in.Types())
+	for _, v := range requests {
 		all.AppendBlock(v.in)
 	}
-	out, err := p.attempt(batch, all)
+	out, err := p.attempt(requests, all)
 	if err != nil {
-		for i := range batch {
-			p.evaluate(batch[i : i+1])
+		for i := range requests {
+			p.evaluate(requests[i : i+1])
 		}
 		return
 	}
 	from := 0
-	for _, v := range batch {
+	for _, v := range requests {
 		v.out = out.Slice(from, from+v.in.Rows())
 		from += v.in.Rows()
 		close(v.done)
@@ -396,11 +369,14 @@ func (p *program) evaluate(batch []*evaluation) {
 }
 
 // attempt runs the engine until the last request of the batch has given up.
-func (p *program) attempt(batch []*evaluation, in *block.Block) (*block.Block, error) {
-	ctx, cancel := context.WithCancelCause(share.WithUser(p.e.lifetime, share.User(batch[0].ctx)))
+func (p *program) attempt(requests []*evaluation, in *block.Block) (*block.Block, error) {
+	if err := context.Cause(p.e.lifetime); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancelCause(share.WithUser(p.e.lifetime, share.User(requests[0].ctx)))
 	defer cancel(nil)
-	left := make(chan struct{}, len(batch))
-	for _, v := range batch {
+	left := make(chan struct{}, len(requests))
+	for _, v := range requests {
 		defer context.AfterFunc(v.ctx, func() {
 			if left <- struct{}{}; len(left) == cap(left) {
 				cancel(context.Cause(v.ctx))

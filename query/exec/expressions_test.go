@@ -241,10 +241,8 @@ func TestLoadsAreEvaluatedTogether(t *testing.T) {
 		t.Error("a program of one request's time was kept")
 	}
 	prog := e.programs.Values()[0]
-	// The program looks busy until all have come.
-	prog.mu.Lock()
-	prog.running = true
-	prog.mu.Unlock()
+	// All join a round that does not run until they have come.
+	held, _ := e.rounds.Join(prog, func(*round) bool { return true })
 	gone, cancel := context.WithCancel(t.Context())
 	const loads = 50
 	var wg sync.WaitGroup
@@ -272,20 +270,21 @@ func TestLoadsAreEvaluatedTogether(t *testing.T) {
 		}
 	})
 	for waiting := 0; waiting < loads+1; {
-		prog.mu.Lock()
-		waiting = len(prog.waiting)
-		prog.mu.Unlock()
+		e.rounds.Join(prog, func(r *round) bool {
+			waiting = max(waiting, len(r.requests))
+			return false
+		})
 		runtime.Gosched()
 	}
 	cancel()
 	givenUp.Wait() // or it might find its result ready too
-	first := prog.take()
+	first := held.Value.requests
 	if len(first) != loads+1 {
 		t.Errorf("%d of %d loads are evaluated together", len(first), loads+1)
 	}
-	prog.evaluate(first)
+	held.Run()
 	wg.Wait()
-	if prog.take() != nil || prog.running {
+	if prog.running.Load() {
 		t.Error("the program still runs")
 	}
 }

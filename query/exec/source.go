@@ -235,14 +235,14 @@ func (f *fragment) feed(scan *tablescan.Scan, d tablescan.Division) *duck.Feed {
 	return feed
 }
 
-// batch is some units, or one of several parts of a unit whose rows get long defaults.
-type batch struct {
+// unitBatch is some units, or one of several parts of a unit whose rows get long defaults.
+type unitBatch struct {
 	units       []*tablescan.Unit
 	part, parts int
 }
 
 // batchesOf cuts units into batches, each of which stays within both limits or has one unit.
-func batchesOf(units []*tablescan.Unit, maxRows, maxBytes int64) (batches []batch) {
+func batchesOf(units []*tablescan.Unit, maxRows, maxBytes int64) (batches []unitBatch) {
 	for len(units) > 0 {
 		n, rows, bytes := 1, int64(units[0].Rows), units[0].Bytes()
 		for ; n < len(units) && rows+int64(units[n].Rows) <= maxRows && bytes+units[n].Bytes() <= maxBytes; n++ {
@@ -250,7 +250,7 @@ func batchesOf(units []*tablescan.Unit, maxRows, maxBytes int64) (batches []batc
 		}
 		parts := int(units[0].LongDefaults()/batchBytes) + 1
 		for part := range parts {
-			batches = append(batches, batch{units[:n], part, parts})
+			batches = append(batches, unitBatch{units[:n], part, parts})
 		}
 		units = units[n:]
 	}
@@ -261,7 +261,7 @@ func batchesOf(units []*tablescan.Unit, maxRows, maxBytes int64) (batches []batc
 type batchReader struct {
 	fragment   *fragment
 	reader     *tablescan.Reader
-	batches    []batch
+	batches    []unitBatch
 	columns    []int
 	rows, more block.Block
 	mayCode    bool
