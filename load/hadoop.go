@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/klauspost/compress/s2"
 	"github.com/pierrec/lz4/v4"
@@ -68,10 +69,7 @@ func (h *hadoopReader) next() error {
 	if n > maxHadoopBlock {
 		return fmt.Errorf("a block of %d packed bytes is longer than %d", n, maxHadoopBlock)
 	}
-	if cap(h.compressed) < n {
-		h.compressed = make([]byte, n)
-	}
-	h.compressed = h.compressed[:n]
+	h.compressed = slices.Grow(h.compressed[:0], n)[:n]
 	if _, err := io.ReadFull(h.r, h.compressed); err != nil {
 		return cutShort(err)
 	}
@@ -111,9 +109,7 @@ func decodeSnappy(dst, compressed []byte, limit int) ([]byte, error) {
 	if n > limit {
 		return dst, fmt.Errorf("a block of %d unpacked bytes where at most %d may follow", n, limit)
 	}
-	if cap(dst) < n {
-		dst = make([]byte, n)
-	}
+	dst = slices.Grow(dst[:0], n)
 	if dst, err = s2.Decode(dst[:n], compressed); err != nil {
 		return dst[:0], fmt.Errorf("a block of snappy: %w", err)
 	}
@@ -125,9 +121,7 @@ const lz4Expansion = 255
 
 func decodeLZ4(dst, compressed []byte, limit int) ([]byte, error) {
 	room := min(limit, lz4Expansion*len(compressed))
-	if cap(dst) < room {
-		dst = make([]byte, room)
-	}
+	dst = slices.Grow(dst[:0], room)
 	n, err := lz4.UncompressBlock(compressed, dst[:room])
 	if err != nil {
 		return dst[:0], fmt.Errorf("a block of lz4 of at most %d bytes: %w", room, err)

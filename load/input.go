@@ -173,7 +173,7 @@ func (in *Input) SkipBOM() error {
 			return err
 		}
 	}
-	if string(in.Bytes()[:min(len(bom), in.end-in.pos)]) == string(bom) {
+	if bytes.HasPrefix(in.Bytes(), bom) {
 		in.Advance(len(bom))
 	}
 	return nil

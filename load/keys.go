@@ -170,5 +170,5 @@ func (r *Rows) keyCure(col int) string {
 
 // ReplacesRows reports whether a row of a table overwrites values of an earlier one with its key.
 func ReplacesRows(t *meta.Table) bool {
-	return t.Keys == meta.UniqueKeys || slices.ContainsFunc(t.Columns, func(c meta.Column) bool { return c.Aggregation.Replaces() })
+	return t.Keys == meta.UniqueKeys || t.Replaces()
 }

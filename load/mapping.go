@@ -140,12 +140,8 @@ type MappingOptions struct {
 // of the body is read, if an expression is wrong, or if a column that has no
 // source has no default and is NOT NULL.
 func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
-	if o.Location == nil {
-		o.Location = time.UTC
-	}
-	if o.Origin == "" {
-		o.Origin = "Header `columns`"
-	}
+	o.Location = cmp.Or(o.Location, time.UTC)
+	o.Origin = cmp.Or(o.Origin, "Header `columns`")
 	m := &Mapping{
 		table:       t,
 		types:       t.Types(),

@@ -48,12 +48,10 @@ type stagedRow struct {
 }
 
 func newStage(m *Mapping) *stage {
-	in := make([]value.Type, len(m.steps[0].prog.Sources))
-	for i := range in {
-		in[i] = value.Type{Kind: value.String}
-	}
-	return &stage{in: block.New(in), cols: block.New(m.types), maxLine: maxErrorLine}
+	return &stage{in: block.New(textTypes(len(m.steps[0].prog.Sources))), cols: block.New(m.types), maxLine: maxErrorLine}
 }
+
+func textTypes(n int) []value.Type { return slices.Repeat([]value.Type{{Kind: value.String}}, n) }
 
 // stageRow takes one row.
 func (r *Rows) stageRow(fields [][]byte, lacking partSet, line []byte) {
@@ -226,10 +224,7 @@ func (r *Rows) programInput(n int, step *step) *block.Block {
 	if n == 0 && len(prog.Columns) == 0 {
 		return s.in
 	}
-	types := make([]value.Type, 0, len(prog.Sources)+len(prog.Columns))
-	for range prog.Sources {
-		types = append(types, value.Type{Kind: value.String})
-	}
+	types := textTypes(len(prog.Sources))
 	for _, c := range prog.Columns {
 		types = append(types, r.m.types[c])
 	}

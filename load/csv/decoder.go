@@ -2,6 +2,7 @@ package csv
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -70,12 +71,8 @@ type Decoder struct {
 
 // NewDecoder reads rows of the given number of fields from an input.
 func NewDecoder(in *load.Input, fields int, o Options) *Decoder {
-	if o.Separator == "" {
-		o.Separator = "\t"
-	}
-	if o.Delimiter == "" {
-		o.Delimiter = "\n"
-	}
+	o.Separator = cmp.Or(o.Separator, "\t")
+	o.Delimiter = cmp.Or(o.Delimiter, "\n")
 	if len(o.Delimiter) == 1 {
 		in.EndLinesWith(o.Delimiter[0])
 	}

@@ -1,6 +1,7 @@
 package errlog
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 )
@@ -23,11 +24,7 @@ func (l *Log) RowError(reason string, line []byte) {
 	if l.f == nil && !l.create() {
 		return
 	}
-	buf := append([]byte("Reason: "), reason...)
-	buf = append(buf, ". src line ["...)
-	buf = append(buf, line...)
-	buf = append(buf, "]; \n"...)
-	if _, err := l.f.Write(buf); err != nil {
+	if _, err := fmt.Fprintf(l.f, "Reason: %s. src line [%s]; \n", reason, line); err != nil {
 		l.fail(err)
 		return
 	}

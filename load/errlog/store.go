@@ -1,8 +1,8 @@
 package errlog
 
 import (
+	"cmp"
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -36,9 +36,7 @@ type Store struct{ o Options }
 
 // Open makes a store and its directory.
 func Open(o Options) (*Store, error) {
-	if o.MaxRows == 0 {
-		o.MaxRows = 50
-	}
+	o.MaxRows = cmp.Or(o.MaxRows, 50)
 	if err := os.MkdirAll(o.Dir, 0o755); err != nil {
 		return nil, fmt.Errorf("cannot create the error log directory: %w", err)
 	}
@@ -53,13 +51,10 @@ func (s *Store) New(db, label string, requestID [16]byte) *Log {
 	for _, b := range requestID {
 		sum += int(b)
 	}
-	name := fmt.Sprintf("__shard_%d/error_log_%s_%s_%s_%s", sum%Shards,
-		clip(unsafe.ReplaceAllString(db, "_"), 64), clip(unsafe.ReplaceAllString(label, "_"), 128),
-		hex.EncodeToString(requestID[:8]), hex.EncodeToString(requestID[8:]))
+	name := fmt.Sprintf("__shard_%d/error_log_%.64s_%.128s_%x_%x", sum%Shards,
+		unsafe.ReplaceAllString(db, "_"), unsafe.ReplaceAllString(label, "_"), requestID[:8], requestID[8:])
 	return &Log{s: s, name: name}
 }
-
-func clip(s string, n int) string { return s[:min(len(s), n)] }
 
 var fileName = regexp.MustCompile(`^__shard_[0-9]{1,3}/error_log_[-_A-Za-z0-9:]+$`)
 

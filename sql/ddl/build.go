@@ -212,12 +212,9 @@ func (b *builder) keys() error {
 }
 
 func (b *builder) wantsNoKeys() bool {
-	for _, p := range b.c.Properties {
-		if strings.EqualFold(p.Key, noKeysProperty) && strings.EqualFold(p.Value, "true") {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(b.c.Properties, func(p Property) bool {
+		return strings.EqualFold(p.Key, noKeysProperty) && strings.EqualFold(p.Value, "true")
+	})
 }
 
 // The limits of the key that is chosen for a table without a key clause.

@@ -1,6 +1,8 @@
 package insert
 
 import (
+	"bytes"
+
 	"dorisgo/doriserr"
 	"dorisgo/sql/token"
 	"dorisgo/value"
@@ -56,9 +58,7 @@ func appendLiteral(dst []byte, t ParamType, b []byte, noBackslash bool) ([]byte,
 // appendNumberText appends a number without blanks before it. A minus sign is
 // set off, so that it makes no comment with one that stands before.
 func appendNumberText(dst, b []byte) []byte {
-	for len(b) > 0 && b[0] <= ' ' {
-		b = b[1:]
-	}
+	b = bytes.TrimLeftFunc(b, func(c rune) bool { return c <= ' ' })
 	if len(b) > 0 && b[0] == '-' {
 		dst = append(dst, ' ')
 	}

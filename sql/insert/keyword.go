@@ -1,6 +1,7 @@
 package insert
 
 import (
+	"bytes"
 	"slices"
 	"strconv"
 
@@ -57,7 +58,7 @@ func (d *Decoder) truth(c *block.Column, is bool) error {
 
 func (d *Decoder) hexString(c *block.Column, t token.Token) error {
 	digits := d.src[t.Pos+2 : t.End-1]
-	if len(digits)%2 == 1 || !isHexText(digits) {
+	if len(digits)%2 == 1 || len(bytes.TrimLeft(digits, "0123456789abcdefABCDEF")) > 0 {
 		return d.syntax("an even number of hexadecimal digits")
 	}
 	if !d.ends(t.End) {

@@ -2,6 +2,7 @@ package insert
 
 import (
 	"bytes"
+	"encoding/hex"
 	"errors"
 	"fmt"
 
@@ -217,14 +218,10 @@ func appendPlain(dst, lit []byte, neg bool) []byte {
 // hex appends the bytes of a hexadecimal literal to strings, its number to
 // every other type.
 func (d *Decoder) hex(c *block.Column, digits []byte) error {
-	out := d.scratch[:0]
 	if len(digits)%2 == 1 {
-		out = append(out, unhex(digits[0]))
-		digits = digits[1:]
+		digits = append([]byte("0"), digits...)
 	}
-	for i := 0; i+1 < len(digits); i += 2 {
-		out = append(out, unhex(digits[i])<<4|unhex(digits[i+1]))
-	}
+	out, _ := hex.AppendDecode(d.scratch[:0], digits) // the callers have checked them
 	d.scratch = out
 	if c.Type().IsVar() {
 		return d.bytes(c, out)
@@ -244,20 +241,4 @@ func (d *Decoder) bigEndian(c *block.Column, raw []byte) error {
 	}
 	d.scratch = value.AppendInt128(d.scratch[:0], v)
 	return d.text(c, d.scratch)
-}
-
-func unhex(c byte) byte {
-	if c <= '9' {
-		return c - '0'
-	}
-	return (c | 0x20) - 'a' + 10
-}
-
-func isHexText(b []byte) bool {
-	for _, c := range b {
-		if c-'0' > 9 && (c|0x20)-'a' > 5 {
-			return false
-		}
-	}
-	return true
 }

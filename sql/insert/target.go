@@ -2,6 +2,7 @@ package insert
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -166,12 +167,7 @@ func (g *Target) Kept() []int { return g.kept }
 func (g *Target) Table() *meta.Table { return g.table }
 
 func columnIndex(t *meta.Table, name string) int {
-	for i := range t.Columns {
-		if strings.EqualFold(t.Columns[i].Name, name) {
-			return i
-		}
-	}
-	return -1
+	return slices.IndexFunc(t.Columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, name) })
 }
 
 // hasDefault reports whether a row may leave the column out.

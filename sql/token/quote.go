@@ -71,14 +71,7 @@ func Name(b []byte) string {
 
 // AppendName appends a name in back quotes.
 func AppendName(dst []byte, name string) []byte {
-	dst = append(dst, '`')
-	for i := range len(name) {
-		if name[i] == '`' {
-			dst = append(dst, '`')
-		}
-		dst = append(dst, name[i])
-	}
-	return append(dst, '`')
+	return appendQuoted(dst, []byte(name), '`', true)
 }
 
 // AppendString appends b as a string literal in single quotes, for the SQL mode

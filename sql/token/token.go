@@ -1,6 +1,9 @@
 package token
 
-import "slices"
+import (
+	"bytes"
+	"slices"
+)
 
 // Kind is the sort of a token.
 type Kind uint8
@@ -84,16 +87,8 @@ func EqualFold(b []byte, upper string) bool {
 // LineColumn is the line of a position, from 1, and its byte offset in that
 // line, from 0, as error texts give it.
 func LineColumn(src []byte, pos int) (line, col int) {
-	line = 1
-	for i := range min(pos, len(src)) {
-		if src[i] == '\n' {
-			line++
-			col = 0
-			continue
-		}
-		col++
-	}
-	return line, col
+	before := src[:min(pos, len(src))]
+	return 1 + bytes.Count(before, []byte("\n")), len(before) - 1 - bytes.LastIndexByte(before, '\n')
 }
 
 // Opens reports whether the token is an opening parenthesis, bracket or brace.
