@@ -122,7 +122,7 @@ func OfOneRow(a *expr.Node) *expr.Node {
 
 // IgnoresRepeats reports whether an expr.Accumulator has the same result however often a row occurs.
 func IgnoresRepeats(a *expr.Node) bool {
-	return a.Distinct || slices.Contains([]string{"min", "max", "arg_min", "arg_max", "any_value", "bit_and", "bit_or"}, a.Name)
+	return a.Distinct || slices.Contains([]string{"min", "max", "arg_min", "arg_max", "any_value", "bit_and", "bit_or", "bitmap_union", "hll_union"}, a.Name)
 }
 
 // CountsRows reports whether an expr.Accumulator adds 1 for each row: count(*), count(1), or Tableau's sum(1).

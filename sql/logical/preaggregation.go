@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"dorisgo/meta"
+	"dorisgo/sql/aggregate"
 	"dorisgo/sql/expr"
 	"dorisgo/value"
 )
@@ -28,7 +29,7 @@ func (t *Tree) skipFolding(q *Query) {
 			if slices.ContainsFunc(usesOf(a).cols, isValue) {
 				return !foldsAlike(a)
 			}
-			return !ignoresRepeats(a)
+			return !aggregate.IgnoresRepeats(a)
 		}
 		ref.Unfolded = !slices.ContainsFunc(q.nodes(), namesValue) && !slices.ContainsFunc(q.calls, needsFold)
 	}
@@ -48,10 +49,4 @@ func foldsAlike(a *expr.Node) bool {
 	}
 	c := ColumnOf(a.Args[0])
 	return c.Table.Table.Columns[c.Index].Aggregation == how && (how != value.Sum || !a.Distinct && c.Type.Kind != value.Float)
-}
-
-// ignoresRepeats reports whether it makes no difference to such a call how often it gets a row.
-func ignoresRepeats(a *expr.Node) bool {
-	how, ok := folds[a.Name]
-	return a.Distinct || ok && how != value.Sum
 }
