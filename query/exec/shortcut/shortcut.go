@@ -6,12 +6,16 @@ package shortcut
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
+
 	"dorisgo/block"
 	"dorisgo/block/vector"
+	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/sql/partition"
@@ -124,6 +128,24 @@ func (r *run) keepTablets(column int, wanted domain.Set) {
 		return !slices.ContainsFunc(spans, func(s meta.Span) bool { return s.From < string(t.ToKey) && string(t.FromKey) < s.To })
 	})
 	r.Saved += before - len(r.closed)
+}
+
+// sideBySide makes n calls of work at a time, the first of them on this goroutine.
+func (r *run) sideBySide(ctx context.Context, n int, work func(i int) error) error {
+	call := func(i int) (err error) {
+		defer doriserr.Catch(r.Logger, &err)
+		defer r.Measure(ctx)()
+		return work(i)
+	}
+	if n == 0 {
+		return nil
+	}
+	var others errgroup.Group
+	for i := 1; i < n; i++ {
+		others.Go(func() error { return call(i) })
+	}
+	own := call(0)
+	return cmp.Or(others.Wait(), own)
 }
 
 // order is a direction in the values of a column.

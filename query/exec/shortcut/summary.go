@@ -2,16 +2,12 @@ package shortcut
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"runtime"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
-
 	"dorisgo/block"
 	"dorisgo/block/vector"
-	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage/tablescan"
 	"dorisgo/value"
@@ -233,24 +229,10 @@ func (s *summary) addKnown(ctx context.Context, u *tablescan.Unit, keys *block.B
 
 // reduce reads units side by side, and merges their rows in order.
 func (s *summary) reduce(ctx context.Context, units []*tablescan.Unit) error {
-	var others errgroup.Group
-	var own error
 	for len(s.reducers) < len(units) {
 		s.reducers = append(s.reducers, &reducer{s: s, reader: s.Scan.NewReader()})
 	}
-	for i, u := range slices.Backward(units) {
-		read := func() (err error) {
-			defer doriserr.Catch(s.Logger, &err)
-			defer s.Measure(ctx)()
-			return s.reducers[i].reduce(ctx, u)
-		}
-		if i > 0 {
-			others.Go(read)
-		} else {
-			own = read()
-		}
-	}
-	if err := cmp.Or(others.Wait(), own); err != nil {
+	if err := s.sideBySide(ctx, len(units), func(i int) error { return s.reducers[i].reduce(ctx, units[i]) }); err != nil {
 		return err
 	}
 	for _, r := range s.reducers[:len(units)] {

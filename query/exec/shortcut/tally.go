@@ -2,18 +2,13 @@ package shortcut
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"hash/maphash"
 	"runtime"
-	"slices"
 	"sync/atomic"
-
-	"golang.org/x/sync/errgroup"
 
 	"dorisgo/block"
 	"dorisgo/block/vector"
-	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage/tablescan"
 	"dorisgo/value"
@@ -34,31 +29,20 @@ func (r *run) tally(ctx context.Context, s *bepb.Summary) error {
 		return err
 	}
 	var taken atomic.Int64
-	var others errgroup.Group
-	var own error
 	counters := make([]counter, min(1+r.openRows/tallyRows, runtime.GOMAXPROCS(0), maxReducers))
-	for i := range slices.Backward(counters) {
+	err = r.sideBySide(ctx, len(counters), func(i int) (err error) {
 		c := &counters[i]
 		*c = counter{key: int(s.Keys[0]), reader: r.Scan.NewReader(), groups: newTextNumbers(r.Scan.Columns[s.Keys[0]].Type), rows: block.New(value.Types(r.Scan.Columns))}
-		count := func() (err error) {
-			defer doriserr.Catch(r.Logger, &err)
-			defer r.Measure(ctx)()
-			for err == nil && len(c.counts) <= fewGroups+r.openRows/groupRows && c.size() <= maxBytes/len(counters) {
-				n := int(taken.Add(1))
-				if n > len(units) {
-					break
-				}
-				err = c.add(ctx, units[n-1])
+		for err == nil && len(c.counts) <= fewGroups+r.openRows/groupRows && c.size() <= maxBytes/len(counters) {
+			n := int(taken.Add(1))
+			if n > len(units) {
+				break
 			}
-			return err
+			err = c.add(ctx, units[n-1])
 		}
-		if i > 0 {
-			others.Go(count)
-		} else {
-			own = count()
-		}
-	}
-	if err := cmp.Or(others.Wait(), own); err != nil {
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	r.Saved = min(int(taken.Load()), len(units))
