@@ -38,11 +38,11 @@ func proposed(column string) string { return "VALUES(" + column + ")" }
 // [AS alias [(names)]] [ON DUPLICATE KEY UPDATE assignments].
 func ParseUpsert(l *token.Lexer, table string, columns []string) (set []syntax.Assignment, err error) {
 	r := rowAlias{columns: columns}
-	if l.Peek().IsWord(l.Src, "AS") {
-		if err := r.read(l, table); err != nil {
-			return nil, err
-		}
+	p := token.Parser{Lexer: *l}
+	if err := token.Try(func() { r.read(&p, table) }); err != nil {
+		return nil, err
 	}
+	*l = p.Lexer
 	if l.Peek().IsWord(l.Src, "ON") {
 		for _, word := range []string{"ON", "DUPLICATE", "KEY", "UPDATE"} {
 			if t := l.Next(); !t.IsWord(l.Src, word) {
@@ -75,39 +75,25 @@ type rowAlias struct {
 	names, columns []string
 }
 
-func (r *rowAlias) read(l *token.Lexer, table string) (err error) {
-	l.Next() // AS
-	if r.name, err = readName(l); err != nil {
-		return err
+// read reads [AS alias [(names)]].
+func (r *rowAlias) read(p *token.Parser, table string) {
+	if !p.Accept("AS") {
+		return
 	}
+	r.name = p.Name()
 	if r.name == table {
-		return doriserr.New(doriserr.Analysis, "Not unique table/alias: '%s'", table)
+		p.Fail(doriserr.New(doriserr.Analysis, "Not unique table/alias: '%s'", table))
 	}
-	if !l.Peek().Is(l.Src, '(') {
-		return nil
+	if !p.AcceptSign('(') {
+		return
 	}
-	for t := l.Next(); !t.Is(l.Src, ')'); t = l.Next() {
-		if r.names != nil && !t.Is(l.Src, ',') {
-			return token.SyntaxError(l.Src, t, "')'")
-		}
-		name, err := readName(l)
-		if err != nil {
-			return err
-		}
-		r.names = append(r.names, name)
+	for more := true; more; more = p.AcceptSign(',') {
+		r.names = append(r.names, p.Name())
 	}
+	p.ExpectSign(')')
 	if len(r.names) != len(r.columns) {
-		return doriserr.New(doriserr.ColumnCount, "row alias %s has %d names for %d columns", r.name, len(r.names), len(r.columns))
+		p.Fail(doriserr.New(doriserr.ColumnCount, "row alias %s has %d names for %d columns", r.name, len(r.names), len(r.columns)))
 	}
-	return nil
-}
-
-func readName(l *token.Lexer) (string, error) {
-	t := l.Next()
-	if t.Kind != token.Word && t.Kind != token.Quoted {
-		return "", token.SyntaxError(l.Src, t, "identifier")
-	}
-	return token.Name(l.Src[t.Pos:t.End]), nil
 }
 
 // valuesAsColumn turns VALUES(c) into the proposed column.
