@@ -247,7 +247,7 @@ func (s *Source) open(ctx context.Context, size int) (r io.Reader, closer io.Clo
 	if s.saved != nil {
 		r, closer = io.NewSectionReader(s.saved, 0, s.saved.Size()), io.NopCloser(nil)
 	} else if s.Stream != nil {
-		if r, closer = newPump(ctx, s.Stream, size), s.held; closer == nil {
+		if r, closer = interruptible(ctx, s.Stream, size), s.held; closer == nil {
 			closer = io.NopCloser(nil)
 		}
 	} else {
@@ -256,7 +256,7 @@ func (s *Source) open(ctx context.Context, size int) (r io.Reader, closer io.Clo
 			return nil, nil, false, err
 		}
 		if r, closer, again = f, f, !s.Once(); !again {
-			r = newPump(ctx, f, size)
+			r = interruptible(ctx, f, size)
 		}
 	}
 	if s.Unpack == "" {
@@ -276,68 +276,16 @@ type both [2]io.Closer
 // Close implements io.Closer.
 func (b both) Close() error { return errors.Join(b[0].Close(), b[1].Close()) }
 
-// pump reads a stream so that waiting for it ends with a context, which a read
-// from a terminal or pipe does not.
-type pump struct {
-	ctx  context.Context
-	full chan piece
-	free chan []byte
-	cur  piece
-	pos  int
-}
-
-type piece struct {
-	b   []byte
-	n   int
-	err error
-}
-
-// newPump starts the reading goroutine. It ends with the stream or at the first
-// piece after the end of ctx; one that waits in Read goes with the process.
-func newPump(ctx context.Context, r io.Reader, size int) *pump {
-	p := &pump{ctx: ctx, full: make(chan piece), free: make(chan []byte, 2)}
-	p.free <- make([]byte, size)
-	p.free <- make([]byte, size)
+// interruptible reads a stream in pieces of size bytes, so that waiting for it ends with ctx, which a read from a
+// terminal or pipe does not. Its goroutine ends with the stream, or at the first piece after the end of ctx. One that
+// waits in Read goes with the process.
+func interruptible(ctx context.Context, r io.Reader, size int) io.Reader {
+	from, to := io.Pipe()
+	stop := context.AfterFunc(ctx, func() { to.CloseWithError(ctx.Err()) })
 	go func() {
-		for {
-			var b []byte
-			select {
-			case b = <-p.free:
-			case <-ctx.Done():
-				return
-			}
-			n, err := r.Read(b)
-			select {
-			case p.full <- piece{b, n, err}:
-			case <-ctx.Done():
-				return
-			}
-			if err != nil {
-				return
-			}
-		}
+		defer stop()
+		_, err := io.CopyBuffer(to, struct{ io.Reader }{r}, make([]byte, size)) // a WriteTo of r would ignore the buffer
+		to.CloseWithError(err)
 	}()
-	return p
-}
-
-// Read implements io.Reader.
-func (p *pump) Read(to []byte) (int, error) {
-	for p.pos == p.cur.n {
-		if p.cur.err != nil {
-			return 0, p.cur.err
-		}
-		if p.cur.b != nil {
-			p.free <- p.cur.b
-		}
-		select {
-		case p.cur = <-p.full:
-			p.pos = 0
-		case <-p.ctx.Done():
-			p.cur, p.pos = piece{}, 0
-			return 0, p.ctx.Err()
-		}
-	}
-	n := copy(to, p.cur.b[p.pos:p.cur.n])
-	p.pos += n
-	return n, nil
+	return from
 }
