@@ -1,6 +1,7 @@
 package bulkload
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
@@ -53,12 +54,11 @@ func (c *chunk) close() {
 
 // open starts to read the chunk's bytes for a request.
 func (c *chunk) open(sent func(int)) (io.ReadCloser, error) {
-	v := &verified{hash: newHash(c.form.meaning), sum: c.sum, left: c.size, name: c.source.Name, sent: sent}
-	var err error
-	if v.r, v.closer, err = c.section(); err != nil {
+	r, closer, err := c.section()
+	if err != nil {
 		return nil, err
 	}
-	return v, nil
+	return &verified{Closer: closer, chunk: c, r: bufio.NewReaderSize(r, readStep), hash: newHash(c.form.meaning), left: c.size, sent: sent}, nil
 }
 
 func (c *chunk) section() (io.Reader, io.Closer, error) {
@@ -110,70 +110,32 @@ func (c *chunk) write(w io.Writer, r io.Reader, compress bool) error {
 // errChanged says that bytes are not those that were hashed.
 var errChanged = errors.New("changed while it was loaded")
 
-// verified hands out bytes one step behind its reader: the last of them only
-// after all were found to be those of the label. So no load under a label
-// completes with other bytes.
-type verified struct {
-	r      io.Reader
-	closer io.Closer
-	hash   hash.Hash
-	sum    []byte
-	left   int64
-	name   string
-	sent   func(int)
+// readStep is how much of a chunk is read from its file at a time.
+const readStep = 128 << 10
 
-	cur, ahead []byte
-	bufs       [2][]byte
-	err        error
+// verified hands out the last bytes of a chunk only after all were found to be those of the label. So no load under a
+// label completes with other bytes.
+type verified struct {
+	io.Closer
+	chunk *chunk
+	r     io.Reader
+	hash  hash.Hash
+	left  int64
+	sent  func(int)
 }
 
-const verifyStep = 128 << 10
-
 func (v *verified) Read(p []byte) (int, error) {
-	if len(v.cur) == 0 {
-		if v.bufs[0] == nil {
-			v.bufs[0], v.bufs[1] = make([]byte, verifyStep), make([]byte, verifyStep)
-			v.read()
-		}
-		if v.cur = v.ahead; len(v.cur) > 0 {
-			v.read()
-		}
-		// The error goes before the bytes that it is about.
-		if v.err != nil && !errors.Is(v.err, io.EOF) {
-			return 0, v.err
-		}
-		if len(v.cur) == 0 {
-			return 0, v.err
-		}
+	n, err := v.r.Read(p)
+	v.hash.Write(p[:n])
+	v.left -= int64(n)
+	switch name := v.chunk.source.Name; {
+	case err != nil && !errors.Is(err, io.EOF):
+		return 0, fmt.Errorf("cannot read %s: %w", name, err)
+	case (v.left == 0 || err != nil) && !bytes.Equal(v.hash.Sum(nil), v.chunk.sum):
+		return 0, fmt.Errorf("%s %w", name, errChanged)
 	}
-	n := copy(p, v.cur)
-	v.cur = v.cur[n:]
 	if v.sent != nil {
 		v.sent(n)
 	}
-	return n, nil
+	return n, err
 }
-
-// read fills ahead, or sets err.
-func (v *verified) read() {
-	v.bufs[0], v.bufs[1] = v.bufs[1], v.bufs[0]
-	n, err := io.ReadFull(v.r, v.bufs[0])
-	v.ahead = v.bufs[0][:n]
-	v.hash.Write(v.ahead)
-	v.left -= int64(n)
-	switch {
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		if v.left != 0 || !bytes.Equal(v.hash.Sum(nil), v.sum) {
-			v.err = fmt.Errorf("%s %w", v.name, errChanged)
-			return
-		}
-		if n == 0 {
-			v.err = io.EOF
-		}
-	case err != nil:
-		v.err = fmt.Errorf("cannot read %s: %w", v.name, err)
-	}
-}
-
-// Close implements io.Closer.
-func (v *verified) Close() error { return v.closer.Close() }
