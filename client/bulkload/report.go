@@ -206,40 +206,41 @@ func (r *Report) finish(took time.Duration, interrupted bool) {
 
 // WriteText writes the report for people.
 func (r *Report) WriteText(w io.Writer) error {
-	p := &printer{w: w}
+	var b strings.Builder
 	state := r.Status
 	if r.Interrupted {
 		state += ", interrupted"
 	}
 	seconds := float64(r.LoadTimeMs) / 1000
-	p.line("%s: %d rows loaded, %d filtered, %d unselected in %.1f s (%.0f rows/s, %.1f MB/s)", state,
+	fmt.Fprintf(&b, "%s: %d rows loaded, %d filtered, %d unselected in %.1f s (%.0f rows/s, %.1f MB/s)\n", state,
 		r.LoadedRows, r.FilteredRows, r.UnselectedRows, seconds, rate(float64(r.LoadedRows), seconds), rate(float64(r.LoadBytes)/1e6, seconds))
-	p.line("chunks: %d loaded (%d bytes), %d already loaded before (%d bytes), %d failed, %d of unknown outcome, %d not tried",
+	fmt.Fprintf(&b, "chunks: %d loaded (%d bytes), %d already loaded before (%d bytes), %d failed, %d of unknown outcome, %d not tried\n",
 		r.Chunks.Loaded, r.LoadBytes, r.Chunks.AlreadyLoaded, r.AlreadyLoadedBytes, r.Chunks.Failed, r.Chunks.Unknown, r.Chunks.NotTried)
 	for _, x := range r.Found {
-		p.line("found: %s", x)
+		fmt.Fprintf(&b, "found: %s\n", x)
 	}
 	if r.UnconvertedValues > 0 {
-		p.line("warning: %d values could not be converted and are NULL", r.UnconvertedValues)
+		fmt.Fprintf(&b, "warning: %d values could not be converted and are NULL\n", r.UnconvertedValues)
 	}
 	for _, x := range r.Warnings {
-		p.line("warning: %s", x)
+		fmt.Fprintf(&b, "warning: %s\n", x)
 	}
 	for _, f := range r.Failures {
-		p.failure(&f)
+		f.describe(&b)
 	}
 	for _, f := range r.UnreadFiles {
-		p.line("not read completely: %s", f)
+		fmt.Fprintf(&b, "not read completely: %s\n", f)
 	}
 	switch {
 	case r.Status != Success && (r.passing || r.Interrupted):
-		p.line("run the same command again to load what is missing; what is loaded is not loaded twice (label prefix %s)", r.LabelPrefix)
+		fmt.Fprintf(&b, "run the same command again to load what is missing; what is loaded is not loaded twice (label prefix %s)\n", r.LabelPrefix)
 	case r.Status == Partial:
-		p.line("once the cause is fixed, run the same command again: what is loaded is not loaded twice (label prefix %s)", r.LabelPrefix)
+		fmt.Fprintf(&b, "once the cause is fixed, run the same command again: what is loaded is not loaded twice (label prefix %s)\n", r.LabelPrefix)
 	case r.Status == Success && r.Chunks.AlreadyLoaded > 0:
-		p.line("to load the same bytes once more, use a label prefix other than %s", r.LabelPrefix)
+		fmt.Fprintf(&b, "to load the same bytes once more, use a label prefix other than %s\n", r.LabelPrefix)
 	}
-	return p.err
+	_, err := io.WriteString(w, b.String())
+	return err
 }
 
 func rate(n, seconds float64) float64 {
@@ -249,35 +250,23 @@ func rate(n, seconds float64) float64 {
 	return n / seconds
 }
 
-// printer keeps the first error of its writer.
-type printer struct {
-	w   io.Writer
-	err error
-}
-
-func (p *printer) line(format string, args ...any) {
-	if p.err == nil {
-		_, p.err = fmt.Fprintf(p.w, format+"\n", args...)
-	}
-}
-
-func (p *printer) failure(f *Failure) {
+func (f *Failure) describe(b *strings.Builder) {
 	what := "not loaded"
 	if f.Unknown {
 		what = "outcome unknown"
 	}
 	if f.Bytes == 0 {
-		p.line("%s: %s: %s", what, f.File, f.Reason)
+		fmt.Fprintf(b, "%s: %s: %s\n", what, f.File, f.Reason)
 		return
 	}
-	p.line("%s: %s, bytes %d to %d, label %s: %s", what, f.File, f.Offset, f.Offset+f.Bytes, f.Label, f.Reason)
+	fmt.Fprintf(b, "%s: %s, bytes %d to %d, label %s: %s\n", what, f.File, f.Offset, f.Offset+f.Bytes, f.Label, f.Reason)
 	if f.FirstError != "" {
-		p.line("  first error: %s", f.FirstError)
+		fmt.Fprintf(b, "  first error: %s\n", f.FirstError)
 	}
 	if f.ErrorURL != "" {
-		p.line("  rows in error: %s", f.ErrorURL)
+		fmt.Fprintf(b, "  rows in error: %s\n", f.ErrorURL)
 	}
 	if f.Cure != "" {
-		p.line("  what to do: %s", f.Cure)
+		fmt.Fprintf(b, "  what to do: %s\n", f.Cure)
 	}
 }
