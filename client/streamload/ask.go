@@ -74,6 +74,15 @@ func (c *Client) History(ctx context.Context, prefix string) (h History, _ error
 	return h, err
 }
 
+// State asks for the state of a label's transaction, in Doris' words: VISIBLE,
+// COMMITTED, PREPARE, PRECOMMITTED, ABORTED, UNKNOWN. Only frontends know.
+func (c *Client) State(ctx context.Context, label string) (state string, _ error) {
+	if err := c.ask(ctx, "/api/"+url.PathEscape(c.o.DB)+"/get_load_state?label="+url.QueryEscape(label), &state); err != nil {
+		return "", fmt.Errorf("cannot get the state of label %s: %w", label, err)
+	}
+	return state, nil
+}
+
 // Count is the number of the table's rows. It takes SELECT_PRIV.
 func (c *Client) Count(ctx context.Context) (int64, error) {
 	var data struct{ Size *int64 }

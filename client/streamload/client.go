@@ -3,7 +3,6 @@ package streamload
 import (
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -200,47 +199,6 @@ func (c *Client) sign(req *http.Request) {
 		return
 	}
 	req.SetBasicAuth(c.o.User, c.o.Password)
-}
-
-// State asks for the state of a label's transaction, in Doris' words: VISIBLE,
-// COMMITTED, PREPARE, PRECOMMITTED, ABORTED, UNKNOWN. Only frontends know.
-func (c *Client) State(ctx context.Context, label string) (string, error) {
-	var errs []error
-	start := c.next.Load()
-	for i := range c.bases {
-		base := c.bases[(start+int64(i))%int64(len(c.bases))]
-		state, err := c.stateAt(ctx, base, label)
-		if err == nil {
-			return state, nil
-		}
-		errs = append(errs, err)
-	}
-	return "", errors.Join(errs...)
-}
-
-func (c *Client) stateAt(ctx context.Context, base *url.URL, label string) (string, error) {
-	at := base.String() + "/api/" + url.PathEscape(c.o.DB) + "/get_load_state?label=" + url.QueryEscape(label)
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, at, http.NoBody)
-	if err != nil {
-		return "", err
-	}
-	c.sign(req)
-	res, err := c.http.Do(req)
-	if err != nil {
-		return "", fmt.Errorf("no answer from %s: %w", base.Host, plain(err))
-	}
-	defer res.Body.Close()
-	var r struct {
-		Code int
-		Msg  string
-		Data any
-	}
-	err = json.NewDecoder(io.LimitReader(res.Body, maxReply)).Decode(&r)
-	state, ok := r.Data.(string)
-	if err != nil || !ok || r.Code != 0 {
-		return "", fmt.Errorf("cannot get the state of label %[2]s from %[1]s: HTTP %[3]d %[4]s %[5]v", base.Host, label, res.StatusCode, r.Msg, r.Data)
-	}
-	return state, nil
 }
 
 // SourceError is an error of a load's own bytes: they could not be read. A retry
