@@ -57,12 +57,10 @@ func Open(a Address) (*sql.DB, error) {
 	return sql.OpenDB(conn), nil
 }
 
-// Result is what a statement gave: rows, or the count of an OK packet.
+// Result is the rows that a statement gave.
 type Result struct {
 	Columns []string
 	Rows    [][]*string
-	// Affected is the count of a statement without rows.
-	Affected int64
 }
 
 // Run executes one statement and reads all of its rows.

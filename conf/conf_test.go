@@ -238,9 +238,6 @@ func TestAllProblemsAtOnce(t *testing.T) {
 func TestLoadFiles(t *testing.T) {
 	c := DefaultFE()
 	missing := filepath.Join(t.TempDir(), "none")
-	if _, err := c.Load(Source{File: missing, FileOptional: true}); err != nil {
-		t.Error(err)
-	}
 	if _, err := c.Load(Source{File: missing}); err == nil {
 		t.Error("a missing file is no error")
 	}

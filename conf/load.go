@@ -3,7 +3,6 @@ package conf
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"strings"
 	"unicode"
@@ -17,10 +16,8 @@ const retiredKey = "peer_tls"
 
 // Source is where values come from. Each part may be empty.
 type Source struct {
-	// File is the path of a file of `key = value` lines. FileOptional says that
-	// it need not exist.
-	File         string
-	FileOptional bool
+	// File is the path of a file of `key = value` lines.
+	File string
 	// Env is the environment as os.Environ gives it.
 	Env []string
 	// Sets are "key=value" texts of flags.
@@ -40,14 +37,10 @@ func (k *Keys) Load(src Source) (warnings []string, err error) {
 	env := environment(src.Env)
 	if src.File != "" {
 		text, err := os.ReadFile(src.File)
-		switch {
-		case err == nil:
-			var fileErrs []error
-			warnings, fileErrs = k.loadFile(src.File, string(text), env, src.Other)
-			errs = append(errs, fileErrs...)
-		case src.FileOptional && errors.Is(err, fs.ErrNotExist):
-		default:
+		if err != nil {
 			errs = append(errs, fmt.Errorf("cannot read the configuration of the %s: %w", k.role, err))
+		} else {
+			warnings, errs = k.loadFile(src.File, string(text), env, src.Other)
 		}
 	}
 	for _, f := range k.fields {

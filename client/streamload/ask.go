@@ -176,7 +176,7 @@ func (c *Client) askAt(ctx context.Context, at string, data any) error {
 		if err != nil {
 			return err
 		}
-		c.sign(req)
+		req.SetBasicAuth(c.o.User, c.o.Password)
 		res, err := c.http.Do(req)
 		if errors.Is(err, errMySQLPort) {
 			return fmt.Errorf("%s: %w", req.URL.Host, errMySQLPort)

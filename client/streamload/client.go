@@ -38,8 +38,8 @@ type Options struct {
 	// next one is tried when one does not answer.
 	Endpoints []string
 	// User and Password are sent as Basic authentication, also to the backend
-	// that a frontend names. Token, if set, is sent instead of them.
-	User, Password, Token string
+	// that a frontend names.
+	User, Password string
 	// Table is where loads go.
 	DB, Table string
 	// Connections is how many loads run at a time; it bounds idle connections.
@@ -168,7 +168,7 @@ func (c *Client) put(ctx context.Context, at, label string, headers map[string]s
 	}
 	req.Header.Set("Expect", "100-continue")
 	req.Header.Set("Content-Type", "text/plain")
-	c.sign(req)
+	req.SetBasicAuth(c.o.User, c.o.Password)
 	for k, v := range headers {
 		req.Header.Set(k, v)
 	}
@@ -191,14 +191,6 @@ func plain(err error) error {
 		return u.Err
 	}
 	return err
-}
-
-func (c *Client) sign(req *http.Request) {
-	if c.o.Token != "" {
-		req.Header.Set("token", c.o.Token)
-		return
-	}
-	req.SetBasicAuth(c.o.User, c.o.Password)
 }
 
 // SourceError is an error of a load's own bytes: they could not be read. A retry

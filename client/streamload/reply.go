@@ -12,10 +12,8 @@ import (
 // Reply is the answer to a load, a backend's or a frontend's.
 type Reply struct {
 	// HTTP is the HTTP status.
-	HTTP int `json:"-"`
-	// Host is who answered.
-	Host              string `json:"-"`
-	TxnID             int64  `json:"TxnId"`
+	HTTP              int   `json:"-"`
+	TxnID             int64 `json:"TxnId"`
 	Label             string
 	Status            string
 	ExistingJobStatus string
@@ -46,7 +44,7 @@ func read(res *http.Response) (*Reply, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the answer of %s broke off: %w", host, plain(err))
 	}
-	r := &Reply{HTTP: res.StatusCode, Host: host}
+	r := &Reply{HTTP: res.StatusCode}
 	if bytes.HasPrefix(bytes.TrimSpace(b), []byte("{")) {
 		if err := json.Unmarshal(b, r); err != nil {
 			return nil, fmt.Errorf("the answer of %s is not Stream Load's (HTTP %d): %w", host, res.StatusCode, err)
