@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -49,6 +50,20 @@ func Frontends(ctx context.Context, c Runner) ([]Frontend, error) {
 	}
 	slices.SortFunc(out, func(a, b Frontend) int { return strings.Compare(a.Address, b.Address) })
 	return out, err
+}
+
+// HTTPPort is that of the frontend of a session.
+func HTTPPort(ctx context.Context, c *client.Conn) (string, error) {
+	rows, err := ask(ctx, c, "SHOW FRONTENDS")
+	if err != nil {
+		return "", err
+	}
+	for _, r := range rows {
+		if r["CurrentConnected"] == "Yes" && r["HttpPort"] != "" {
+			return r["HttpPort"], nil
+		}
+	}
+	return "", errors.New("SHOW FRONTENDS does not name the frontend of this session")
 }
 
 func findFrontend(ctx context.Context, c *client.Conn, addr string) (*Frontend, error) {
