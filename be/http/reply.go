@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"dorisgo/be/ingest"
+	"dorisgo/doriserr"
 )
 
 // replyBytes is room for the reply to a good load.
@@ -33,6 +34,9 @@ func AppendAnswer(dst []byte, r *ingest.Result) []byte {
 		w.raw("Duplicate", "true")
 	}
 	w.text("Message", r.Message)
+	if doriserr.Is(r.Err, doriserr.SchemaChanged) || doriserr.Is(r.Err, doriserr.Blocked) {
+		w.raw("Retryable", "true") // Doris' codes for these are those of bad rows and bad requests
+	}
 	w.number("NumberTotalRows", r.Counts.Total)
 	w.number("NumberLoadedRows", r.Counts.Loaded)
 	w.number("NumberFilteredRows", r.Counts.Filtered)

@@ -30,6 +30,8 @@ type Reply struct {
 	UnconvertedValues int64 `json:"NumberUnconvertedValues"`
 	Warnings          []string
 
+	// Retryable marks a refusal that passes, although its status or its code is that of a lasting one.
+	Retryable bool
 	// Msg, Code and Data are of a frontend's own answers.
 	Msg  string `json:"msg"`
 	Code int    `json:"code"`
@@ -44,7 +46,7 @@ func read(res *http.Response) (*Reply, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the answer of %s broke off: %w", host, plain(err))
 	}
-	r := &Reply{HTTP: res.StatusCode}
+	r := &Reply{HTTP: res.StatusCode, Retryable: res.Header.Get("Retry-After") != ""}
 	if bytes.HasPrefix(bytes.TrimSpace(b), []byte("{")) {
 		if err := json.Unmarshal(b, r); err != nil {
 			return nil, fmt.Errorf("the answer of %s is not Stream Load's (HTTP %d): %w", host, res.StatusCode, err)
@@ -109,9 +111,6 @@ var refusals = []string{
 	"[ANALYSIS_ERROR]", "[INVALID_ARGUMENT]", "[NOT_AUTHORIZED]", "[NOT_IMPLEMENTED_ERROR]", "[DATA_FILE_TYPE_ERROR]", "[NOT_FOUND]", "[ALREADY_EXIST]",
 }
 
-// passing are texts of answers that look like refusals and pass.
-var passing = []string{"is blocked on schema change", "schema version not match", "No backend available", "No alive backend", "No suitable backend"}
-
 // Verdict says what the answer means.
 func (r *Reply) Verdict() Verdict {
 	switch r.Status {
@@ -128,17 +127,14 @@ func (r *Reply) Verdict() Verdict {
 	case "Unknown":
 		return Again
 	}
-	for _, p := range passing {
-		if strings.Contains(r.Message, p) {
-			return Again
-		}
-	}
 	switch {
+	case r.Retryable:
+		return Again
 	case r.HTTP == http.StatusUnauthorized, r.HTTP == http.StatusForbidden, r.Code == http.StatusUnauthorized:
 		return Refused
 	case r.HTTP == http.StatusTooManyRequests, r.HTTP == http.StatusRequestTimeout, r.HTTP >= 500:
 		return Again
-	case strings.HasPrefix(r.Message, "[DATA_QUALITY_ERROR]"), strings.Contains(r.Message, "too many filtered rows"):
+	case strings.HasPrefix(r.Message, "[DATA_QUALITY_ERROR]"):
 		return BadData
 	case r.Status == "FAILED", r.HTTP >= 400:
 		return Refused

@@ -112,6 +112,9 @@ func (s *Server) redirectTo(w http.ResponseWriter, r *http.Request, db, table st
 	// Group loads go where the others of their table go.
 	mode = t.Props.CommitModeOf(header, false)
 	to, be, err := s.choose(r, RouteRequest{DB: db, Table: table, Mode: mode})
+	if doriserr.Is(err, doriserr.NoBackend) {
+		w.Header().Set("Retry-After", "1")
+	}
 	if err != nil {
 		return because(err.Error())
 	}

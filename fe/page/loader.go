@@ -31,7 +31,7 @@ func (l *loader) Load(ctx context.Context, label string, headers map[string]stri
 	reply, err := l.Client.Load(ctx, label, headers, body)
 	if refusal, ok := errors.AsType[*doriserr.Error](err); ok && !doriserr.Is(refusal, doriserr.Unknown) {
 		// No backend has had the whole body, as when a frontend refuses a load.
-		return &streamload.Reply{Status: "FAILED", Message: refusal.Error()}, nil
+		return &streamload.Reply{Status: "FAILED", Message: refusal.Error(), Retryable: refusal.Kind == doriserr.NoBackend}, nil
 	}
 	if err == nil {
 		l.errorURL = cmp.Or(l.errorURL, reply.ErrorURL)
