@@ -12,8 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
-
-	"dorisgo/internal/fsutil"
+	bolterrors "go.etcd.io/bbolt/errors"
 )
 
 // The buckets of raft.db, and the keys that raft keeps in the second.
@@ -33,11 +32,11 @@ type boltStore struct{ *raftboltdb.BoltStore }
 func openBolt(path string) (boltStore, error) {
 	opts := &bbolt.Options{Timeout: time.Second, NoFreelistSync: true, FreelistType: bbolt.FreelistMapType}
 	s, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: opts})
-	if fsutil.DiskFailed(err) {
-		return boltStore{}, fmt.Errorf("cannot open %s: %w", path, err)
+	if errors.Is(err, bolterrors.ErrTimeout) {
+		return boltStore{}, fmt.Errorf("cannot open %s (is another process using it?): %w", path, err)
 	}
 	if err != nil {
-		return boltStore{}, fmt.Errorf("cannot open %s (is another process using it?): %w", path, err)
+		return boltStore{}, fmt.Errorf("cannot open %s: %w", path, err)
 	}
 	return boltStore{s}, nil
 }
