@@ -1,6 +1,6 @@
 // Package conf holds the configuration of frontends (FE) and backends (BE).
 //
-// A role's configuration is one struct. Each field is one key, whose name,
+// A role's configuration is one struct, which embeds the keys that both roles have. Each field is one key, whose name,
 // default, limits and description are the field's tags: they are the
 // reference that docs/configuration.md prints (go test ./conf -update writes
 // it). Names are Doris' where Doris has the key.

@@ -7,36 +7,23 @@ type FE struct {
 
 	_ struct{} `section:"Addresses"`
 
-	ListenHost    Text `key:"listen_host" default:"0.0.0.0" doc:"address on which the node listens. Without any of cluster_token, advertise_host and priority_networks, the ports between nodes listen on 127.0.0.1 only"`
-	AdvertiseHost Text `key:"advertise_host" default:"" doc:"name or address by which other nodes and clients reach this node. If empty, an address is chosen by priority_networks, or else by the route to the other nodes"`
-	Priority      Text `key:"priority_networks" default:"" doc:"networks in CIDR form, separated by semicolons, from which the node's own address is chosen"`
-	QueryPort     Int  `key:"query_port" default:"9030" range:"0..65535" doc:"port of the MySQL protocol"`
-	HTTPPort      Int  `key:"http_port" default:"8030" range:"0..65535" doc:"HTTP port, for Stream Load redirects, administration and metrics"`
-	HTTPSPort     Int  `key:"https_port" default:"8050" range:"0..65535" doc:"HTTPS port, used if enable_https is true"`
-	FlightPort    Int  `key:"arrow_flight_sql_port" default:"-1" range:"-1..65535" doc:"port of Arrow Flight SQL; -1 turns it off"`
-	RPCPort       Int  `key:"rpc_port" default:"9020" range:"0..65535" doc:"port for gRPC and other messages between nodes"`
-	EditLogPort   Int  `key:"edit_log_port" default:"9010" range:"0..65535" doc:"port for Raft, by which frontends replicate the metadata"`
-	GossipPort    Int  `key:"fe_gossip_port" default:"9011" range:"0..65535" doc:"TCP and UDP port for gossip, by which nodes find each other"`
+	Hosts
+	QueryPort   Int `key:"query_port" default:"9030" range:"0..65535" doc:"port of the MySQL protocol"`
+	HTTPPort    Int `key:"http_port" default:"8030" range:"0..65535" doc:"HTTP port, for Stream Load redirects, administration and metrics"`
+	HTTPSPort   Int `key:"https_port" default:"8050" range:"0..65535" doc:"HTTPS port, used if enable_https is true"`
+	FlightPort  Int `key:"arrow_flight_sql_port" default:"-1" range:"-1..65535" doc:"port of Arrow Flight SQL; -1 turns it off"`
+	RPCPort     Int `key:"rpc_port" default:"9020" range:"0..65535" doc:"port for gRPC and other messages between nodes"`
+	EditLogPort Int `key:"edit_log_port" default:"9010" range:"0..65535" doc:"port for Raft, by which frontends replicate the metadata"`
+	GossipPort  Int `key:"fe_gossip_port" default:"9011" range:"0..65535" doc:"TCP and UDP port for gossip, by which nodes find each other"`
 
 	_ struct{} `section:"Node and cluster"`
 
-	Frontends    Text `key:"frontends" default:"" doc:"host:rpc_port of the cluster's frontends, separated by commas. Give every frontend the same list; an empty list means a single frontend. A name may resolve to several addresses"`
-	Expected     Int  `key:"frontends_expected" default:"0" range:"0..5" doc:"how many frontends must be running to form a new cluster; 0 means as many as the setting frontends lists"`
-	Role         Text `key:"fe_role" default:"follower" choices:"follower,observer" doc:"follower or observer. An observer serves clients, but does not vote"`
-	MetaDir      Text `key:"meta_dir" default:"doris-meta" doc:"directory for the metadata: the Raft log, its snapshots and the frontend's identity"`
-	StatefulSet  Bool `key:"in_stateful_set" default:"false" advanced:"true" doc:"set this if the node runs in a Kubernetes StatefulSet. When a scale-in removes its pod, the node then leaves the cluster and empties its directories. The pod's service account needs permission to get the StatefulSet"`
-	Zone         Text `key:"zone" default:"" doc:"the node's [zone](operations.md#zones), such as an availability zone or a rack"`
-	Machine      Text `key:"machine" default:"" doc:"name of the physical host or Kubernetes node, for nodes with different addresses that share one. If empty, the node's own address is used"`
-	ZoneService  Text `key:"zone_service" default:"" advanced:"true" doc:"name of a Kubernetes Service that selects this node's pod. If zone is empty, the node reads its zone from that Service's EndpointSlices when it starts. machine must be the name of the Kubernetes node, and the pod's service account needs permission to list EndpointSlices"`
-	ZoneCache    Text `key:"zone_cache_file" default:"" advanced:"true" doc:"file in which the node keeps the zone that it read from zone_service, for starts at which Kubernetes does not answer. Put it outside the node's data directories"`
-	GossipSeeds  Text `key:"gossip_seeds" default:"" doc:"host:gossip_port of some nodes, separated by commas, through which this node finds the others"`
-	ClusterToken Text `key:"cluster_token" default:"" secret:"true" file:"file to use instead of cluster_token, with one token per line. The node accepts all of them, and uses the first for its own connections" doc:"secret shared by all nodes of the cluster, 20 characters or more. If empty, the nodes of one user [share a generated one](security.md#the-cluster-token)"`
+	Frontends Text `key:"frontends" default:"" doc:"host:rpc_port of the cluster's frontends, separated by commas. Give every frontend the same list; an empty list means a single frontend. A name may resolve to several addresses"`
+	Expected  Int  `key:"frontends_expected" default:"0" range:"0..5" doc:"how many frontends must be running to form a new cluster; 0 means as many as the setting frontends lists"`
+	Role      Text `key:"fe_role" default:"follower" choices:"follower,observer" doc:"follower or observer. An observer serves clients, but does not vote"`
+	MetaDir   Text `key:"meta_dir" default:"doris-meta" doc:"directory for the metadata: the Raft log, its snapshots and the frontend's identity"`
+	Member
 	RootPassword Text `key:"initial_root_password" default:"" secret:"true" doc:"password that root gets at a start, unless it has one, as text or as a hash for IDENTIFIED BY PASSWORD"`
-	Passwordless Text `key:"passwordless_from" default:"" doc:"addresses or networks, separated by commas, from which everybody may use an account without a password. The word gateway is the default gateway, where a container sees its host"`
-	PlainHTTP    Text `key:"plain_http_from" default:"" doc:"public addresses or networks, separated by commas, that may send passwords unencrypted. Private ones always may"`
-	PeerCert     Text `key:"peer_tls_cert" default:"" doc:"PEM file with the certificate and chain that this node shows to other nodes. If empty, the node generates a certificate at each start"`
-	PeerKey      Text `key:"peer_tls_key" default:"" doc:"PEM file with the private key, unless peer_tls_cert contains it"`
-	PeerCA       Text `key:"peer_tls_ca" default:"" doc:"PEM file with the certificate authorities that must have signed other nodes' certificates. If empty, certificates are not verified"`
 	Heartbeat    Int  `key:"heartbeat_interval_second" default:"1" range:"1..3600" advanced:"true" doc:"pause between heartbeats to a backend"`
 	HeartbeatTry Int  `key:"max_backend_heartbeat_failure_tolerance_count" default:"3" range:"1..1000" doc:"missed heartbeats after which a backend counts as dead"`
 	Election     Int  `key:"election_timeout_ms" default:"500" range:"500..5000" doc:"how long the leader may be silent before the frontends elect another; set the same value on all. Raise it if machines or networks stall for longer. A failover takes up to three times as long"`
@@ -133,16 +120,7 @@ type FE struct {
 
 	_ struct{} `section:"Logs"`
 
-	LogLevel  Text `key:"sys_log_level" default:"INFO" choices:"DEBUG,INFO,WARN,ERROR,FATAL" mutable:"true" doc:"lowest level that is logged: DEBUG, INFO, WARN, ERROR or FATAL"`
-	LogFormat Text `key:"sys_log_format" default:"text" choices:"text,json" doc:"format of log lines: text or json"`
-	LogFile   Text `key:"sys_log_file" default:"" doc:"log file. If empty, the node logs to standard error"`
-	LogSizeMB Int  `key:"log_roll_size_mb" default:"1024" range:"1..1048576" doc:"size at which log files are rotated, in MB"`
-	LogNum    Int  `key:"sys_log_roll_num" default:"10" range:"1..10000" doc:"number of rotated log files to keep"`
-	Profiles  Bool `key:"enable_pprof" default:"false" doc:"serve profiles at /debug/pprof on the HTTP port, to users with ADMIN_PRIV"`
-	AuditFile Text `key:"audit_log_file" default:"" doc:"file for the audit log. Each node needs a file of its own; empty writes no file"`
-	AuditNum  Int  `key:"audit_log_roll_num" default:"10" range:"1..10000" doc:"number of rotated audit log files to keep"`
-	AuditOut  Bool `key:"audit_log_to_stdout" default:"false" doc:"write the audit log to standard output, with or without audit_log_file"`
-	AuditRate Int  `key:"audit_log_lines_per_second" default:"100" range:"1..1000000" doc:"how many of one user's loads get a line of their own in the audit log each second"`
+	Logs
 }
 
 // DefaultFE is the configuration of a frontend without a file.

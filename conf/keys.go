@@ -68,12 +68,17 @@ type Entry struct {
 // mistake in this package and found by every test, hence a panic.
 func (k *Keys) bind(role string, target any) {
 	k.role, k.byKey = role, make(map[string]*field)
-	v := reflect.ValueOf(target).Elem()
-	section := ""
+	k.bindFields(reflect.ValueOf(target).Elem(), "")
+}
+
+func (k *Keys) bindFields(v reflect.Value, section string) {
 	for i := range v.NumField() {
 		tag := v.Type().Field(i).Tag
 		if s := tag.Get("section"); s != "" {
 			section = s
+		}
+		if v.Type().Field(i).Anonymous {
+			k.bindFields(v.Field(i), section)
 		}
 		key := tag.Get("key")
 		if key == "" {

@@ -17,23 +17,15 @@ import (
 // are in the error.
 func (c *FE) Validate() error {
 	v := checker{role: "FE"}
-	order := []string{"query_port", "http_port", "rpc_port", "edit_log_port", "fe_gossip_port", "arrow_flight_sql_port"}
+	ports := []string{"query_port", "http_port", "rpc_port", "edit_log_port", "fe_gossip_port", "arrow_flight_sql_port"}
 	if c.HTTPS.Get() {
-		order = append(order, "https_port")
+		ports = append(ports, "https_port")
 	}
-	v.ports(map[string]*Int{
-		"https_port": &c.HTTPSPort, "query_port": &c.QueryPort, "http_port": &c.HTTPPort, "rpc_port": &c.RPCPort,
-		"edit_log_port": &c.EditLogPort, "fe_gossip_port": &c.GossipPort, "arrow_flight_sql_port": &c.FlightPort,
-	}, order...)
+	v.ports(&c.Keys, ports...)
 	v.networks(&c.Priority)
 	v.frontends(&c.Frontends)
-	v.name("zone", &c.Zone)
-	v.name("machine", &c.Machine)
-	if c.PeerCA.Get() != "" {
-		v.notEmpty("peer_tls_ca is set, but peer_tls_cert", &c.PeerCert)
-	}
+	v.member(&c.Member)
 	v.notEmpty("meta_dir", &c.MetaDir)
-	v.origins(&c.Passwordless, &c.PlainHTTP)
 	if c.ForceCert.Get() && c.MySQLCert.Get() == "" {
 		v.notEmpty("ssl_force_client_auth is true, but ssl_certificate_path", &c.Cert)
 	}
@@ -50,17 +42,10 @@ func (c *FE) Validate() error {
 // are in the error.
 func (c *BE) Validate() error {
 	v := checker{role: "BE"}
-	v.ports(map[string]*Int{
-		"webserver_port": &c.WebPort, "be_port": &c.Port, "be_gossip_port": &c.GossipPort, "arrow_flight_sql_port": &c.FlightPort,
-	}, "webserver_port", "be_port", "be_gossip_port", "arrow_flight_sql_port")
+	v.ports(&c.Keys, "webserver_port", "be_port", "be_gossip_port", "arrow_flight_sql_port")
 	v.networks(&c.Priority)
 	v.frontends(&c.Frontends)
-	v.name("zone", &c.Zone)
-	v.name("machine", &c.Machine)
-	if c.PeerCA.Get() != "" {
-		v.notEmpty("peer_tls_ca is set, but peer_tls_cert", &c.PeerCert)
-	}
-	v.origins(&c.Passwordless, &c.PlainHTTP)
+	v.member(&c.Member)
 	v.distinct("storage_root_path", c.Roots.List(";"), true)
 	v.distinct("group_commit_wal_path", c.WALPath.List(";"), false)
 	for _, dir := range c.WALPath.List(";") {
@@ -89,14 +74,14 @@ func (v *checker) add(format string, args ...any) {
 func (v *checker) err() error { return errors.Join(v.errs...) }
 
 // ports checks that no two are the same; 0 lets the system choose.
-func (v *checker) ports(ports map[string]*Int, order ...string) {
-	owner := make(map[int64]string)
-	for _, key := range order {
-		p := ports[key].Get()
-		if other := owner[p]; other != "" && p != 0 {
-			v.add("%s and %s are both %d", other, key, p)
+func (v *checker) ports(k *Keys, keys ...string) {
+	owner := make(map[string]string)
+	for _, key := range keys {
+		port := k.byKey[key].at.String()
+		if other := owner[port]; other != "" && port != "0" {
+			v.add("%s and %s are both %s", other, key, port)
 		}
-		owner[p] = key
+		owner[port] = key
 	}
 }
 
@@ -151,8 +136,13 @@ func (v *checker) distinct(key string, dirs []string, needed bool) {
 	}
 }
 
-func (v *checker) origins(passwordless, plainHTTP *Text) {
-	if _, err := origin.NewRules(passwordless.List(","), plainHTTP.List(",")); err != nil {
+func (v *checker) member(c *Member) {
+	v.name("zone", &c.Zone)
+	v.name("machine", &c.Machine)
+	if c.PeerCA.Get() != "" {
+		v.notEmpty("peer_tls_ca is set, but peer_tls_cert", &c.PeerCert)
+	}
+	if _, err := origin.NewRules(c.Passwordless.List(","), c.PlainHTTP.List(",")); err != nil {
 		v.add("%s", err)
 	}
 }

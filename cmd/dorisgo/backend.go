@@ -54,7 +54,7 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 		return err
 	}
 	defer be.LimitMemory(c)()
-	log, closeLog, err := openLog("be", beLogKeys(c), warnings)
+	log, closeLog, err := openLog("be", &c.Logs, warnings)
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 	if ports.Err != nil {
 		return ports.Err
 	}
-	fillZone(ctx, &c.Keys, kubernetesZone, log)
+	fillZone(ctx, &c.Keys, &c.Member, kubernetesZone, log)
 	leader := peer.NewLeader(pool, c.Frontends.List(","))
 	g, err := peers.gossip(gossip.BE, rpc, c.GossipPort.Int(), c.GossipSeeds.List(","), log)
 	if err != nil {
@@ -87,7 +87,7 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 	if c.Frontends.Get() == "" {
 		leader.Find = finder(g.Members, pool.Self(), log)
 	}
-	auditor, closeAudit, err := openAudit(beLogKeys(c), log)
+	auditor, closeAudit, err := openAudit(&c.Logs, log)
 	if err != nil {
 		return err
 	}

@@ -47,7 +47,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	if err != nil {
 		return err
 	}
-	log, closeLog, err := openLog("fe", feLogKeys(c), warnings)
+	log, closeLog, err := openLog("fe", &c.Logs, warnings)
 	if err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	if ports.Err != nil {
 		return ports.Err
 	}
-	fillZone(ctx, &c.Keys, kubernetesZone, log)
+	fillZone(ctx, &c.Keys, &c.Member, kubernetesZone, log)
 	seeds := c.GossipSeeds.List(",")
 	g, err := peers.gossip(gossip.FE, rpcL, c.GossipPort.Int(), seeds, log)
 	if err != nil {
@@ -86,7 +86,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	if len(seeds) > 0 {
 		listenFirst = listenToGossip
 	}
-	auditor, closeAudit, err := openAudit(feLogKeys(c), log)
+	auditor, closeAudit, err := openAudit(&c.Logs, log)
 	if err != nil {
 		return err
 	}

@@ -30,9 +30,7 @@ func TestEveryKeyIsRead(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		typ := reflect.TypeOf(role.keys)
-		for i := range typ.NumField() {
-			f := typ.Field(i)
+		for _, f := range reflect.VisibleFields(reflect.TypeOf(role.keys)) {
 			key := f.Tag.Get("key")
 			if _, apart := clusterOnlyKeys[key]; key == "" || apart {
 				continue

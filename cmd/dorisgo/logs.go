@@ -65,61 +65,43 @@ func (l *logFile) Close() error {
 	return l.Logger.Close()
 }
 
-// logKeys are a role's keys for its log.
-type logKeys struct {
-	level, format, file *conf.Text
-	sizeMB, keep        *conf.Int
-
-	auditFile            *conf.Text
-	auditOut             *conf.Bool
-	auditKeep, auditRate *conf.Int
-}
-
-func feLogKeys(c *conf.FE) logKeys {
-	return logKeys{&c.LogLevel, &c.LogFormat, &c.LogFile, &c.LogSizeMB, &c.LogNum, &c.AuditFile, &c.AuditOut, &c.AuditNum, &c.AuditRate}
-}
-
-func beLogKeys(c *conf.BE) logKeys {
-	return logKeys{&c.LogLevel, &c.LogFormat, &c.LogFile, &c.LogSizeMB, &c.LogNum, &c.AuditFile, &c.AuditOut, &c.AuditNum, &c.AuditRate}
-}
-
 // newLogger makes a node's logger.
-func newLogger(k logKeys) (*slog.Logger, func() error, error) {
+func newLogger(c *conf.Logs) (*slog.Logger, func() error, error) {
 	var out io.Writer = os.Stderr
 	closer := func() error { return nil }
-	if path := k.file.Get(); path != "" {
-		f, err := openLogFile(path, 0o644, k.sizeMB.Int(), k.keep.Int())
+	if path := c.LogFile.Get(); path != "" {
+		f, err := openLogFile(path, 0o644, c.LogSizeMB.Int(), c.LogNum.Int())
 		if err != nil {
 			return nil, nil, err
 		}
 		out, closer = f, f.Close
 	}
-	opts := &slog.HandlerOptions{Level: logLevel{k.level}}
+	opts := &slog.HandlerOptions{Level: logLevel{&c.LogLevel}}
 	var h slog.Handler = slog.NewTextHandler(out, opts)
-	if k.format.Get() == "json" {
+	if c.LogFormat.Get() == "json" {
 		h = slog.NewJSONHandler(out, opts)
 	}
 	return slog.New(h), closer, nil
 }
 
 // openAudit opens the audit log, nil if there is none.
-func openAudit(k logKeys, log *slog.Logger) (audit.Recorder, func() error, error) {
+func openAudit(c *conf.Logs, log *slog.Logger) (audit.Recorder, func() error, error) {
 	var out auditOutput
-	if path := k.auditFile.Get(); path != "" {
-		f, err := openLogFile(path, 0o640, k.sizeMB.Int(), k.auditKeep.Int())
+	if path := c.AuditFile.Get(); path != "" {
+		f, err := openLogFile(path, 0o640, c.LogSizeMB.Int(), c.AuditNum.Int())
 		if err != nil {
 			return nil, nil, err
 		}
 		out.file = f
 	}
-	if k.auditOut.Get() {
+	if c.AuditOut.Get() {
 		signal.Ignore(syscall.SIGPIPE) // or else the node would end with the reader of its output
 		out.stdout = true
 	}
 	if out == (auditOutput{}) {
 		return nil, func() error { return nil }, nil
 	}
-	l := audit.New(out, k.auditRate.Int(), log)
+	l := audit.New(out, c.AuditRate.Int(), log)
 	return l, l.Close, nil
 }
 

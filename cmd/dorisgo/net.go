@@ -39,9 +39,9 @@ const maxFiles = 1 << 20
 
 // peerConf is where either role's configuration opens the ports between nodes, and how it protects them.
 type peerConf struct {
-	token, tokenFile            string
-	cert, key, ca               *conf.Text
-	listen, advertise, networks *conf.Text
+	*conf.Hosts
+	*conf.Member
+	tokenFile string
 	// others lists nodes as host:port.
 	others []string
 	// hasData says that the node has run before.
@@ -49,27 +49,25 @@ type peerConf struct {
 }
 
 func peersOfFE(c *conf.FE) peerConf {
-	return peerConf{c.ClusterToken.Get(), c.FileOf("cluster_token"), &c.PeerCert, &c.PeerKey, &c.PeerCA, &c.ListenHost, &c.AdvertiseHost, &c.Priority,
-		append(c.Frontends.List(","), c.GossipSeeds.List(",")...), raftfsm.Exists(c.MetaDir.Get())}
+	return peerConf{&c.Hosts, &c.Member, c.FileOf("cluster_token"), append(c.Frontends.List(","), c.GossipSeeds.List(",")...), raftfsm.Exists(c.MetaDir.Get())}
 }
 
 func peersOfBE(c *conf.BE) peerConf {
 	cluster, _ := be.ClusterOf(c.Roots.List(";"))
-	return peerConf{c.ClusterToken.Get(), c.FileOf("cluster_token"), &c.PeerCert, &c.PeerKey, &c.PeerCA, &c.ListenHost, &c.AdvertiseHost, &c.Priority,
-		append(c.Frontends.List(","), c.GossipSeeds.List(",")...), cluster != ""}
+	return peerConf{&c.Hosts, &c.Member, c.FileOf("cluster_token"), append(c.Frontends.List(","), c.GossipSeeds.List(",")...), cluster != ""}
 }
 
 // open reads the files. Without a token in the configuration, it takes that of userTokenFile, or none while that file is missing.
 func (c peerConf) open(log *slog.Logger) (k peer.Keys, err error) {
 	k.RejectedPeers = trust.NewRejectedPeers(log)
-	if c.token == "" {
+	if c.ClusterToken.Get() == "" {
 		k.Tokens = trust.AwaitTokens(userTokenFile(), log)
-	} else if k.Tokens, err = trust.OpenTokens(c.token, c.tokenFile, log); err != nil {
+	} else if k.Tokens, err = trust.OpenTokens(c.ClusterToken.Get(), c.tokenFile, log); err != nil {
 		return k, fmt.Errorf("cluster_token_file: %w", err)
 	}
-	if c.cert.Get() == "" {
+	if c.PeerCert.Get() == "" {
 		k.Certs, err = trust.SelfMade()
-	} else if k.Certs, err = trust.Open(trust.Files{Cert: c.cert.Get(), Key: c.key.Get(), CA: c.ca.Get()}, log); err != nil {
+	} else if k.Certs, err = trust.Open(trust.Files{Cert: c.PeerCert.Get(), Key: c.PeerKey.Get(), CA: c.PeerCA.Get()}, log); err != nil {
 		err = fmt.Errorf("peer_tls_cert: %w", err)
 	}
 	return k, err
@@ -78,20 +76,20 @@ func (c peerConf) open(log *slog.Logger) (k peer.Keys, err error) {
 // hosts are the host that the ports between nodes are opened on, and the one by which others reach this node. A node
 // that nothing tells of other machines stays on loopback, where a laptop's changing addresses do not matter. So does one without a token.
 func (c peerConf) hosts(tokens *trust.Tokens, log *slog.Logger) (listen, advertised string, err error) {
-	listen = c.listen.Get()
-	if c.token == "" && c.advertise.Get() == "" && c.networks.Get() == "" || tokens.All()[0] == "" {
+	listen = c.ListenHost.Get()
+	if c.ClusterToken.Get() == "" && c.AdvertiseHost.Get() == "" && c.Priority.Get() == "" || tokens.All()[0] == "" {
 		if !tcp.IsLoopback(listen) {
 			listen = "127.0.0.1"
 			log.Info("only nodes on this machine can join: for others, give every node an advertise_host and the same cluster token")
 		}
-		return listen, cmp.Or(c.advertise.Get(), listen), nil
+		return listen, cmp.Or(c.AdvertiseHost.Get(), listen), nil
 	}
 	if !tcp.IsLoopback(listen) {
 		if err := tokens.CheckSecret(); err != nil {
 			return "", "", err
 		}
 	}
-	advertised, err = advertiseHost(c.advertise.Get(), c.networks.Get(), c.others)
+	advertised, err = advertiseHost(c.AdvertiseHost.Get(), c.Priority.Get(), c.others)
 	return listen, advertised, err
 }
 

@@ -110,13 +110,13 @@ func runStandalone(cmd *cobra.Command, f *standaloneFlags) error {
 		}
 	}
 	defer be.LimitMemory(bc)()
-	log, closeLog, err := openLog("", feLogKeys(fc), warnings)
+	log, closeLog, err := openLog("", &fc.Logs, warnings)
 	if err != nil {
 		return err
 	}
 	defer closeLog()
 	closeToOthers(log, slices.Concat(pathsOfFE(fc), pathsOfBE(bc), []string{filesDir(dir)})...)
-	auditor, closeAudit, err := openAudit(feLogKeys(fc), log)
+	auditor, closeAudit, err := openAudit(&fc.Logs, log)
 	if err != nil {
 		return err
 	}

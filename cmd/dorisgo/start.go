@@ -50,8 +50,8 @@ func openPort(ports *tcp.Listeners, what, host string, port *conf.Int) net.Liste
 
 // openLog makes the logger of a node, and writes the configuration's warnings to it. role is fe,
 // be, or empty for a standalone.
-func openLog(role string, k logKeys, warnings []string) (log *slog.Logger, closeLog func(), err error) {
-	plain, closer, err := newLogger(k)
+func openLog(role string, c *conf.Logs, warnings []string) (log *slog.Logger, closeLog func(), err error) {
+	plain, closer, err := newLogger(c)
 	if err != nil {
 		return nil, nil, configError(err)
 	}
@@ -77,7 +77,7 @@ type peers struct {
 
 func openPeers(c peerConf, log *slog.Logger) (_ *peers, err error) {
 	p := &peers{}
-	if c.token == "" {
+	if c.ClusterToken.Get() == "" {
 		err = prepareUserToken(c.mayHaveOldPeers(), log)
 	}
 	if err == nil {
@@ -91,7 +91,7 @@ func openPeers(c peerConf, log *slog.Logger) (_ *peers, err error) {
 	}
 	p.ctx, p.stop = context.WithCancel(context.Background())
 	p.pool = peer.NewPool(peer.NewSelfWith(p.keys), nil)
-	if c.ca.Get() != "" { // clear text would be a way around the certificates
+	if c.PeerCA.Get() != "" { // clear text would be a way around the certificates
 		p.pool.Self().RequireTLS()
 	}
 	p.tasks.Go(func() { p.pool.Self().Watch(p.ctx) })

@@ -28,7 +28,7 @@ func userTokenFile() string {
 // mayHaveOldPeers reports whether a node without a configured token may belong to a cluster of 0.8.0 that had none. Such
 // a cluster worked only over loopback.
 func (c peerConf) mayHaveOldPeers() bool {
-	return c.hasData && (c.advertise.Get() == "" || tcp.IsLoopback(c.advertise.Get()))
+	return c.hasData && (c.AdvertiseHost.Get() == "" || tcp.IsLoopback(c.AdvertiseHost.Get()))
 }
 
 // prepareUserToken creates userTokenFile, unless the node may have peers that know only the empty token. It then leaves

@@ -29,13 +29,9 @@ func kubernetesZone(ctx context.Context, service, node string) (string, error) {
 // fillZone sets an empty key zone by zone_service. Failures are only warnings, since a node has to
 // start without the API server of Kubernetes. Call it once the ports are open: a pod that is deleted
 // gets its SIGTERM only then.
-func fillZone(ctx context.Context, keys *conf.Keys, find zoneFinder, log *slog.Logger) {
-	value := func(key string) string {
-		entry, _ := keys.Lookup(key)
-		return entry.Value
-	}
-	service, cache := value("zone_service"), value("zone_cache_file")
-	if service == "" || value("zone") != "" {
+func fillZone(ctx context.Context, keys *conf.Keys, c *conf.Member, find zoneFinder, log *slog.Logger) {
+	service, cache := c.ZoneService.Get(), c.ZoneCache.Get()
+	if service == "" || c.Zone.Get() != "" {
 		return
 	}
 	text, err := os.ReadFile(cache)
@@ -43,7 +39,7 @@ func fillZone(ctx context.Context, keys *conf.Keys, find zoneFinder, log *slog.L
 		log.Warn("cannot read zone_cache_file", "err", err)
 	}
 	last := strings.TrimSpace(string(text))
-	zone, err := find(ctx, service, value("machine"))
+	zone, err := find(ctx, service, c.Machine.Get())
 	switch {
 	case ctx.Err() != nil:
 		zone = last // the node stops

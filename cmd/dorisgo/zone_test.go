@@ -39,7 +39,7 @@ func TestANodeKeepsItsZone(t *testing.T) {
 			t.Fatal(err)
 		}
 		var logged strings.Builder
-		fillZone(t.Context(), &c.Keys, func(_ context.Context, service, node string) (string, error) {
+		fillZone(t.Context(), &c.Keys, &c.Member, func(_ context.Context, service, node string) (string, error) {
 			if service != "db" || node != "n1" {
 				t.Errorf("start %d asks for %s in %s", i, node, service)
 			}
