@@ -16,6 +16,7 @@ import (
 	"dorisgo/client/bulkload"
 	"dorisgo/client/sniff"
 	"dorisgo/client/streamload"
+	"dorisgo/internal/spell"
 )
 
 // loadFiles finds how each source goes into the table. One goroutine uses it.
@@ -176,24 +177,9 @@ func unknownHeaders(headers map[string]string) (warnings []string) {
 		if strings.HasPrefix(name, "x-") || slices.ContainsFunc(known, func(k string) bool { return strings.EqualFold(k, name) }) {
 			continue
 		}
-		text := "header " + name + " is not one of Stream Load, and has no effect"
-		if i := slices.IndexFunc(known, func(k string) bool { return nearly(k, name) }); i >= 0 {
-			text += ": did you mean " + known[i] + "?"
-		}
-		warnings = append(warnings, text)
+		warnings = append(warnings, "header "+name+" is not one of Stream Load, and has no effect"+spell.Suggest(name, known))
 	}
 	return warnings
-}
-
-// nearly reports whether two names differ in at most two neighbouring letters.
-func nearly(a, b string) bool {
-	for a != "" && b != "" && a[0] == b[0] {
-		a, b = a[1:], b[1:]
-	}
-	for a != "" && b != "" && a[len(a)-1] == b[len(b)-1] {
-		a, b = a[:len(a)-1], b[:len(b)-1]
-	}
-	return max(len(a), len(b)) <= 2
 }
 
 // previewRows is how many rows of a file --dry-run shows.

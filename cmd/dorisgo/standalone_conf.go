@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dorisgo/conf"
+	"dorisgo/internal/spell"
 	"dorisgo/standalone"
 )
 
@@ -47,7 +48,7 @@ func knownKey(f *conf.FE, b *conf.BE, set string) error {
 	for _, e := range slices.Concat(f.Entries(), b.Entries()) {
 		keys = append(keys, e.Key)
 	}
-	return fmt.Errorf("--set %s: no key of fe.conf or be.conf has that name%s", key, didYouMean(similar(key, keys)))
+	return fmt.Errorf("--set %s: no key of fe.conf or be.conf has that name%s", key, spell.Suggest(key, keys))
 }
 
 // filesDir is a standalone's user_files_secure_path, unless that is set.

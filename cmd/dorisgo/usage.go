@@ -9,6 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"dorisgo/internal/spell"
 )
 
 // checkUsage has c and the commands below it refuse a wrong command line as a usageError. By
@@ -40,8 +42,13 @@ func knownCommand(c *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	c.SuggestionsMinimumDistance = 2
-	return fmt.Errorf("there is no command %s %s%s", c.CommandPath(), args[0], didYouMean(c.SuggestionsFor(args[0])))
+	var commands []string
+	for _, sub := range c.Commands() {
+		if sub.IsAvailableCommand() {
+			commands = append(commands, sub.Name())
+		}
+	}
+	return fmt.Errorf("there is no command %s %s%s", c.CommandPath(), args[0], suggest(args[0], commands))
 }
 
 // flagError adds what may have been meant to the error of a flag that c does not have.
@@ -61,32 +68,18 @@ func flagError(c *cobra.Command, err error) error {
 	})
 	// A long flag with one dash arrives as a row of short ones.
 	typed, _, _ := strings.Cut(cmp.Or(unknown.GetSpecifiedShortnames(), unknown.GetSpecifiedName()), "=")
-	if near := similar("--"+typed, flags); len(near) > 0 && len(typed) > 1 {
-		return usageError{fmt.Errorf("%w%s", err, didYouMean(near))}
+	if near := suggest("--"+typed, flags); near != "" && len(typed) > 1 {
+		return usageError{fmt.Errorf("%w%s", err, near)}
 	}
 	return usageError{fmt.Errorf("%w (see %s --help)", err, c.CommandPath())}
 }
 
-// similar returns the names that are closest to a mistyped one, by cobra's rule for commands.
-func similar(typed string, names []string) []string {
-	all := &cobra.Command{}
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-		all.AddCommand(&cobra.Command{Use: name, Run: func(*cobra.Command, []string) {}})
+// suggest is spell.Suggest, for which a name may also have been cut short.
+func suggest(typed string, names []string) string {
+	if i := slices.IndexFunc(names, func(name string) bool { return strings.HasPrefix(name, typed) }); i >= 0 {
+		typed = names[i]
 	}
-	const mostLetters, mostNames = 2, 3
-	for all.SuggestionsMinimumDistance = range mostLetters + 1 {
-		if near := all.SuggestionsFor(typed); len(near) > 0 {
-			return near[:min(len(near), mostNames)]
-		}
-	}
-	return nil
-}
-
-func didYouMean(names []string) string {
-	if len(names) == 0 {
-		return ""
-	}
-	return ": did you mean " + strings.Join(names, " or ") + "?"
+	return spell.Suggest(typed, names)
 }
 
 // spellOutHost turns the -h HOST and -hHOST of MySQL's clients into --host. A flag cannot do that,
