@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"net/url"
 	"os"
 	"slices"
@@ -286,11 +287,7 @@ func (b *bundle) collect(ctx context.Context, login client.Address, nodes []bund
 // addNode adds what either role tells, or that it does not answer.
 func (b *bundle) addNode(ctx context.Context, web *nodeHTTP, n bundleNode, profile time.Duration) {
 	dir := n.role + "_" + n.host + "_" + n.port
-	get := func(path string) ([]byte, error) {
-		ctx, cancel := context.WithTimeout(ctx, pageTime+profile)
-		defer cancel()
-		return web.get(ctx, n, path, pageBytes)
-	}
+	get := func(path string) ([]byte, error) { return web.fetch(ctx, http.MethodGet, n, path, pageTime+profile) }
 	text, err := get("/api/health/live")
 	if _, silent := errors.AsType[*url.Error](err); silent {
 		b.add(dir, nil, err)
@@ -343,7 +340,7 @@ func nodeConfig(ctx context.Context, web *nodeHTTP, n bundleNode) (map[string]st
 }
 
 func backendConfig(ctx context.Context, web *nodeHTTP, n bundleNode) (map[string]string, error) {
-	text, err := web.get(ctx, n, "/api/show_config", pageBytes)
+	text, err := web.fetch(ctx, http.MethodGet, n, "/api/show_config", pageTime)
 	if err != nil {
 		return nil, err
 	}

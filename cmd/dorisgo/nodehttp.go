@@ -1,13 +1,14 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
-	"strings"
+	"time"
 
 	"dorisgo/client"
 	"dorisgo/internal/trust"
@@ -36,45 +37,34 @@ func (h *nodeHTTP) RoundTrip(r *http.Request) (*http.Response, error) {
 	return h.next.RoundTrip(r)
 }
 
-// get reads the first limit bytes of a page.
-func (h *nodeHTTP) get(ctx context.Context, n bundleNode, path string, limit int64) ([]byte, error) {
-	answer, err := h.send(ctx, http.MethodGet, n, path)
-	if err != nil {
-		return nil, err
-	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(answer.Body, limit))
-	if err == nil && answer.StatusCode != http.StatusOK {
-		err = refusedBy(answer, text)
-	}
+// fetch reads the first pageBytes of a good answer, within a time.
+func (h *nodeHTTP) fetch(ctx context.Context, method string, n bundleNode, path string, within time.Duration) (text []byte, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, within)
+	defer cancel()
+	err := h.read(ctx, method, n, path, func(body io.Reader) (err error) {
+		text, err = io.ReadAll(io.LimitReader(body, pageBytes))
+		return err
+	})
 	return text, err
 }
 
 // read passes on the body of a good answer, however long it is.
 func (h *nodeHTTP) read(ctx context.Context, method string, n bundleNode, path string, use func(io.Reader) error) error {
-	answer, err := h.send(ctx, method, n, path)
+	r, err := http.NewRequestWithContext(ctx, method, n.scheme+"://"+net.JoinHostPort(n.host, n.port)+path, nil)
+	if err != nil {
+		return err
+	}
+	answer, err := (&http.Client{Transport: h}).Do(r)
 	if err != nil {
 		return err
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
 		text, err := io.ReadAll(io.LimitReader(answer.Body, refusalBytes))
-		return errors.Join(refusedBy(answer, text), err)
+		return errors.Join(fmt.Errorf("%s: %s", answer.Status, bytes.TrimSpace(text)), err)
 	}
 	return use(answer.Body)
 }
 
-func (h *nodeHTTP) send(ctx context.Context, method string, n bundleNode, path string) (*http.Response, error) {
-	r, err := http.NewRequestWithContext(ctx, method, n.scheme+"://"+net.JoinHostPort(n.host, n.port)+path, nil)
-	if err != nil {
-		return nil, err
-	}
-	return (&http.Client{Transport: h}).Do(r)
-}
-
 // refusalBytes is how much of a node's refusal an error quotes.
 const refusalBytes = 300
-
-func refusedBy(answer *http.Response, text []byte) error {
-	return fmt.Errorf("%s: %s", answer.Status, strings.TrimSpace(string(text[:min(len(text), refusalBytes)])))
-}

@@ -1,12 +1,10 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strconv"
@@ -90,7 +88,7 @@ func findOrphans(ctx context.Context, s *client.Conn) (*orphans, error) {
 	for _, b := range backends {
 		o.backends[b.ID] = backendNode(s.Address, b)
 		var found fepb.Findings
-		text, err := o.ask(ctx, http.MethodGet, b.ID, "")
+		text, err := o.web.fetch(ctx, http.MethodGet, o.backends[b.ID], "/api/orphans", pageTime)
 		if err == nil {
 			err = protojson.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(text, &found)
 		}
@@ -105,18 +103,6 @@ func findOrphans(ctx context.Context, s *client.Conn) (*orphans, error) {
 	}
 	o.all = orphan.Merge(reports)
 	return o, nil
-}
-
-// ask sends a request that has a short answer.
-func (o *orphans) ask(ctx context.Context, method string, backend int64, path string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, pageTime)
-	defer cancel()
-	var text bytes.Buffer
-	err := o.web.read(ctx, method, o.backends[backend], "/api/orphans"+path, func(body io.Reader) error {
-		_, err := text.ReadFrom(body)
-		return err
-	})
-	return text.Bytes(), err
 }
 
 // choose finds partitions by their ids or tables. unused says whether a table stands for those too
@@ -155,7 +141,7 @@ func dropOrphans(ctx context.Context, s *client.Conn, args []string, accept bool
 	leftOut := o.silent
 	for _, p := range chosen {
 		for _, b := range p.Backends {
-			if _, err := o.ask(ctx, http.MethodDelete, b, fmt.Sprintf("/%d", p.ID)); err != nil {
+			if _, err := o.web.fetch(ctx, http.MethodDelete, o.backends[b], fmt.Sprintf("/api/orphans/%d", p.ID), pageTime); err != nil {
 				leftOut = append(leftOut, fmt.Errorf("backend %d keeps partition %d: %w", b, p.ID, err))
 			}
 		}

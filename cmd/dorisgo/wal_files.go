@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
@@ -81,9 +82,7 @@ func countWALs(ctx context.Context, l *login) ([]walCount, error) {
 	return askWALs(backends, func(path string) ([]byte, error) {
 		err := errors.New("cannot learn from any frontend how many WAL files there are")
 		for _, f := range frontends {
-			asking, cancel := context.WithTimeout(ctx, pageTime)
-			text, silent := web.get(asking, frontendNode(c.Address, f), path, pageBytes)
-			cancel()
+			text, silent := web.fetch(ctx, http.MethodGet, frontendNode(c.Address, f), path, pageTime)
 			if silent == nil {
 				return text, nil
 			}
