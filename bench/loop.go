@@ -44,8 +44,8 @@ type loop struct {
 	watcher func(*pass)
 	// query, if set, is what a soak asks beside the writers.
 	query string
-	// beside, if set, runs during each pass, until stop is closed.
-	beside func(ctx context.Context, stop <-chan struct{}) error
+	// beside, if set, starts what runs during each pass.
+	beside func(context.Context) (stop func() error)
 	// pace, unless it is 0, is the least time between a line's requests. Their turns are spread evenly.
 	pace time.Duration
 	// resting are the lines that wait for their turn.

@@ -4,50 +4,47 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"dorisgo/internal/retry"
 )
 
 // readerPeriod is that of a dashboard with ten queries a second.
 const readerPeriod = 100 * time.Millisecond
 
-// reader returns a loop's beside, which repeats a query that sees all acknowledged rows.
-func (s *session) reader(query string) func(context.Context, <-chan struct{}) error {
-	return func(ctx context.Context, stop <-chan struct{}) error {
-		c, err := Dial(ctx, s.Login)
+// readBeside repeats a query on a connection of its own, until stop is called. setup runs before that, and took is
+// told how long each answer took.
+func (s *session) readBeside(ctx context.Context, setup []string, query string, period time.Duration, took func(time.Duration)) (stop func() error) {
+	reading, cancel := context.WithCancel(ctx)
+	var reader errgroup.Group
+	reader.Go(func() error {
+		c, hangUp, err := s.open(ctx, setup...)
 		if err != nil {
 			return err
 		}
-		defer c.Close()
-		defer context.AfterFunc(ctx, func() { c.Close() })()
-		c.timeout = s.Timeout
-		if s.Doris {
-			if err := c.Exec("SET read_own_writes = 'all'"); err != nil {
-				return err
-			}
-		}
-		tick := time.NewTicker(readerPeriod)
-		defer tick.Stop()
-		for {
+		defer hangUp()
+		for from := range retry.NowAndEvery(reading, period) {
 			if err := c.Exec(query); err != nil {
 				return fmt.Errorf("%s: %w", query, err)
 			}
-			select {
-			case <-stop:
-				return nil
-			case <-tick.C:
-			}
+			took(time.Since(from))
 		}
+		return nil
+	})
+	return func() error {
+		cancel()
+		return reader.Wait()
 	}
 }
 
-// startBeside starts l.beside, if there is one. stop waits for its end.
-func (l *loop) startBeside(ctx context.Context) (stop func() error) {
-	if l.beside == nil {
-		return func() error { return nil }
+// reader returns a loop's beside, which repeats a query that sees all acknowledged rows.
+func (s *session) reader(query string) func(context.Context) (stop func() error) {
+	var setup []string
+	if s.Doris {
+		setup = []string{"SET read_own_writes = 'all'"}
 	}
-	stopping, ended := make(chan struct{}), make(chan error, 1)
-	go func() { ended <- l.beside(ctx, stopping) }()
-	return func() error {
-		close(stopping)
-		return <-ended
+	return func(ctx context.Context) func() error {
+		return s.readBeside(ctx, setup, query, readerPeriod, func(time.Duration) {})
 	}
 }

@@ -120,13 +120,13 @@ type session struct {
 
 func (s *session) run(ctx context.Context, c Case, r *Result) (err error) {
 	if s.driver = s.Target.driver; s.driver == nil {
-		if s.admin, err = Dial(ctx, s.Login); err != nil {
+		admin, hangUp, err := s.open(ctx)
+		if err != nil {
 			return err
 		}
-		admin := s.admin
-		defer admin.Close()
-		defer context.AfterFunc(ctx, func() { admin.Close() })()
-		admin.timeout, s.driver = s.Timeout, mysqlDriver{s}
+		defer hangUp()
+		s.admin = admin
+		s.driver = mysqlDriver{s}
 	}
 	s.say("preparing")
 	s.wasEmpty = s.gauges(ctx).diskBytes == 0
@@ -137,6 +137,22 @@ func (s *session) run(ctx context.Context, c Case, r *Result) (err error) {
 		return ctx.Err()
 	}
 	return err
+}
+
+// open logs in and runs some statements. The connection ends with hangUp or with ctx.
+func (s *session) open(ctx context.Context, setup ...string) (c *Conn, hangUp func(), err error) {
+	if c, err = Dial(ctx, s.Login); err != nil {
+		return nil, nil, err
+	}
+	c.timeout = s.Timeout
+	for _, sql := range setup {
+		if err := c.Exec(sql); err != nil {
+			return nil, nil, errors.Join(err, c.Close())
+		}
+	}
+	ctx, hangUp = context.WithCancel(ctx)
+	context.AfterFunc(ctx, func() { c.Close() })
+	return c, hangUp, nil
 }
 
 func (s *session) say(what string) { s.Progress(s.heading+": "+what, false) }
@@ -227,7 +243,7 @@ func (s *session) measure(ctx context.Context, l *loop, r *Result, warmup, d tim
 	if s.WatchEvery > 0 {
 		w := &watcher{every: s.WatchEvery, gauges: m.latest, dir: s.dir, say: func(line string) { s.Watch(s.heading + ": " + line) }}
 		if l.watcher = w.look; s.Soak && l.query != "" {
-			stop := w.read(ctx, s.Login, l.query)
+			stop := s.readBeside(ctx, nil, l.query, soakPeriod, w.noteRead)
 			defer func() { r.spells, err = w.spells, errors.Join(err, stop()) }()
 		}
 	}
@@ -283,7 +299,10 @@ func (s *session) play(ctx context.Context, l *loop, what string, d time.Duratio
 	if l.drain != nil && s.Doris {
 		finish = s.trackLag(ctx, l)
 	}
-	stop := l.startBeside(ctx)
+	stop := func() error { return nil }
+	if l.beside != nil {
+		stop = l.beside(ctx)
+	}
 	p, err := l.play(ctx, d, s.Timeout, func(p *pass) {
 		s.say(fmt.Sprintf("%s, %.0f s, %s/s", what, p.elapsed.Seconds(), commas(p.rate())))
 	})

@@ -192,16 +192,12 @@ func (s *session) paced(ctx context.Context, r *Result, m model, n int, settings
 	}
 	w := &rowWriters{path: s.path(name)}
 	for i := range n {
-		c, err := Dial(ctx, s.Login)
+		c, hangUp, err := s.open(ctx, "SET group_commit = async_mode"+settings)
 		if err != nil {
 			return fmt.Errorf("connection %d: %w", i+1, err)
 		}
-		defer c.Close()
-		defer context.AfterFunc(ctx, func() { c.Close() })()
-		if err := c.Exec("SET group_commit = async_mode" + settings); err != nil {
-			return err
-		}
-		c.timeout, w.conns = s.Timeout, append(w.conns, c)
+		defer hangUp()
+		w.conns = append(w.conns, c)
 	}
 	s.quiesce(ctx)
 	if s.say("warming up"); s.Warmup > 0 {

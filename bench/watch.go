@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"context"
 	"fmt"
 	"io/fs"
 	"path/filepath"
@@ -10,8 +9,6 @@ import (
 	"time"
 
 	"github.com/dustin/go-humanize"
-
-	"dorisgo/internal/retry"
 )
 
 // spell is a part of a long measurement. Its sizes are those at its end.
@@ -81,34 +78,13 @@ func survey(dir string) (files, raftBytes int64) {
 	return files, raftBytes
 }
 
-// readPause follows each SELECT of a soak. It is in step with no usual interval.
-const readPause = 473 * time.Millisecond
+// soakPeriod is that of the SELECTs of a soak. It is in step with no usual interval.
+const soakPeriod = 473 * time.Millisecond
 
-// read times a query again and again, until stop is called.
-func (w *watcher) read(ctx context.Context, l Login, query string) (stop func() error) {
-	reading, cancel := context.WithCancel(ctx)
-	ended := make(chan error, 1)
-	go func() {
-		c, err := Dial(ctx, l)
-		if err == nil {
-			defer c.Close()
-		}
-		for more := true; err == nil && more; more = retry.Sleep(reading, readPause) {
-			from := time.Now()
-			err = c.Exec(query)
-			w.mu.Lock()
-			w.reads.Add(time.Since(from))
-			w.mu.Unlock()
-		}
-		ended <- err
-	}()
-	return func() error {
-		cancel()
-		if err := <-ended; err != nil {
-			return fmt.Errorf("%s: %w", query, err)
-		}
-		return nil
-	}
+func (w *watcher) noteRead(took time.Duration) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.reads.Add(took)
 }
 
 // soakTable is in Markdown, and empty unless the result is of a soak.
