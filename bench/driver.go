@@ -5,10 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"net"
-	"net/http"
-	"strings"
 )
 
 // driver is what differs between kinds of server when a table is filled and checked.
@@ -98,30 +95,4 @@ func dial(ctx context.Context, addr string, l *loop, n int, reply replyReader, o
 		}
 	}
 	return nil
-}
-
-// directClient uses no proxy, and leaves no connection for a server to wait for when it stops.
-var directClient = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: setupTimeout}
-
-// Fetch gets a short text, or posts body for it.
-func Fetch(ctx context.Context, addr, path, body string) (string, error) {
-	method := http.MethodGet
-	if body != "" {
-		method = http.MethodPost
-	}
-	req, err := http.NewRequestWithContext(ctx, method, "http://"+addr+path, strings.NewReader(body))
-	if err != nil {
-		return "", err
-	}
-	req.Header.Set("Accept-Encoding", "identity") // compressing would be the server's CPU time
-	resp, err := directClient.Do(req)
-	if err != nil {
-		return "", err
-	}
-	defer resp.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, 16<<20))
-	if err == nil && resp.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s %s: %s: %.300s", path, body, resp.Status, text)
-	}
-	return strings.TrimSpace(string(text)), err
 }

@@ -111,7 +111,7 @@ func (w *writer) insert(s *session) (head, tail string) {
 func (w *writer) connectHTTP(ctx context.Context, s *session, l *loop, n int) error {
 	path := "/api/" + url.PathEscape(s.Database) + "/" + url.PathEscape(w.name) + "/_stream_load"
 	login := base64.StdEncoding.EncodeToString([]byte(s.Login.User + ":" + s.Login.Password))
-	host, err := backendOf(ctx, s.HTTP, path, login)
+	host, err := s.backendOf(ctx, path)
 	if err != nil {
 		return err
 	}

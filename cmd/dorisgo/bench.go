@@ -178,8 +178,7 @@ func (f *benchFlags) options(log io.Writer) bench.Options {
 	o := f.Options
 	if f.profile != "" {
 		o.Profile = func(ctx context.Context, t bench.Target, d time.Duration) {
-			t.Login.Addr = t.HTTP
-			if err := bench.FetchProfile(ctx, t.Login, f.profile, d); err != nil {
+			if err := t.SaveProfile(ctx, f.profile, d); err != nil {
 				fmt.Fprintln(log, "no profile:", err)
 			}
 		}
