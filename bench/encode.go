@@ -86,14 +86,7 @@ func appendJSON(b []byte, t *Table, r Row) []byte {
 			b = append(b, ',', ' ')
 		}
 		b = append(append(append(b, '"'), c.name...), `": `...)
-		quoted := c.kind == kindText || c.kind == kindDate
-		if quoted {
-			b = append(b, '"')
-		}
-		b = appendPlain(b, c.kind, r[i])
-		if quoted {
-			b = append(b, '"')
-		}
+		b = appendQuoted(b, c.kind, r[i], '"')
 	}
 	return append(b, "}\n"...)
 }
@@ -123,16 +116,17 @@ func appendLiterals(b []byte, t *Table, r Row) []byte {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		quoted := c.kind == kindText || c.kind == kindDate
-		if quoted {
-			b = append(b, '\'')
-		}
-		b = appendPlain(b, c.kind, r[i])
-		if quoted {
-			b = append(b, '\'')
-		}
+		b = appendQuoted(b, c.kind, r[i], '\'')
 	}
 	return append(b, ')')
+}
+
+// appendQuoted is appendPlain with quotes around a text or a date.
+func appendQuoted(b []byte, k kind, v Value, quote byte) []byte {
+	if k != kindText && k != kindDate {
+		return appendPlain(b, k, v)
+	}
+	return append(appendPlain(append(b, quote), k, v), quote)
 }
 
 func appendPlain(b []byte, k kind, v Value) []byte {

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"time"
 )
 
@@ -63,7 +64,7 @@ func measureRocksDB(ctx context.Context, program string, c Ingest, o Options, r 
 	r.Start, r.End, r.Connections = start.UnixMilli(), start.Add(elapsed).UnixMilli(), c.Connections
 	r.charge(cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime())
 	r.unchecked = true
-	size, err := sizeOf(dir, ".sst")
+	size, err := DirBytes(dir, ".sst")
 	if o.IdleWait > 0 { // otherwise rows are still in the log
 		r.DiskBytes = per(float64(size), r.Count)
 	}
@@ -87,10 +88,10 @@ func parseRocksDB(out []byte, r *Result) (time.Duration, error) {
 	return time.Duration(seconds * float64(time.Second)), nil
 }
 
-// sizeOf adds up the files of one kind below a directory.
-func sizeOf(dir, extension string) (size int64, err error) {
+// DirBytes adds up the files below a directory whose names end in a suffix.
+func DirBytes(dir, suffix string) (size int64, err error) {
 	err = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
-		if err != nil || filepath.Ext(path) != extension {
+		if err != nil || e.IsDir() || !strings.HasSuffix(path, suffix) {
 			return err
 		}
 		info, err := e.Info()

@@ -67,20 +67,13 @@ const tick = 10 * time.Millisecond
 // busy reads the CPU time of the whole machine that was not idle; 0 if it is
 // not to be had.
 func busy() time.Duration {
-	b, err := os.ReadFile("/proc/stat")
+	proc, err := procfs.NewDefaultFS()
 	if err != nil {
 		return 0
 	}
-	line, _, _ := strings.Cut(string(b), "\n")
-	var sum time.Duration
-	// user, nice, system, idle, iowait, irq, softirq, steal
-	for i, f := range strings.Fields(strings.TrimPrefix(line, "cpu")) {
-		n, err := strconv.ParseInt(f, 10, 64)
-		if err == nil && i < 8 && i != 3 && i != 4 {
-			sum += time.Duration(n) * tick
-		}
-	}
-	return sum
+	stat, _ := proc.Stat() // a failure leaves zeros
+	cpu := stat.CPUTotal
+	return time.Duration((cpu.User + cpu.Nice + cpu.System + cpu.IRQ + cpu.SoftIRQ + cpu.Steal) * float64(time.Second))
 }
 
 // children are those of a process' first thread. PostgreSQL has one for each connection.

@@ -6,13 +6,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
+
+	"dorisgo/bench"
 )
 
 // logSource is a server in which logs are searched.
@@ -128,21 +129,7 @@ func (c *connection) bytesOf(ctx context.Context) (int, error) {
 	if c.size != "" {
 		return c.sum(ctx, c.size, c.sizeAt)
 	}
-	return directoryBytes(filepath.Join(c.server.Dir(), "data"))
-}
-
-func directoryBytes(dir string) (sum int, _ error) {
-	err := filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() {
-			return err
-		}
-		info, err := e.Info()
-		if err == nil {
-			sum += int(info.Size())
-		}
-		return err
-	})
-	return sum, err
+	return c.dirBytes("data")
 }
 
 // inUTC spells a time as all servers' are compared. Any other value stays as it is.
@@ -153,4 +140,10 @@ func inUTC(v string) string {
 		}
 	}
 	return v
+}
+
+// dirBytes adds up the files in a folder of the server's directory.
+func (c *connection) dirBytes(folder string) (int, error) {
+	size, err := bench.DirBytes(filepath.Join(c.server.Dir(), folder), "")
+	return int(size), err
 }

@@ -142,7 +142,7 @@ func (s *metricSource) load(ctx context.Context, c *connection, d *dashboard) er
 
 func (s *metricSource) bytesOf(ctx context.Context, c *connection) (int, error) {
 	if s.files != "" {
-		return directoryBytes(filepath.Join(c.server.Dir(), s.files))
+		return c.dirBytes(s.files)
 	}
 	samples, errSamples := c.sum(ctx, "SHOW TABLETS FROM bench.samples", sources[0].sizeAt)
 	series, errSeries := c.sum(ctx, "SHOW TABLETS FROM bench.series", sources[0].sizeAt)
