@@ -42,55 +42,86 @@ type dashboard struct {
 	rowMicros float64
 }
 
-// compareDashboards prints the measurements of the sources that did not fail.
-func compareDashboards(ctx context.Context, todo []*source, out, log io.Writer) error {
-	done, err := measureEach(ctx, todo, log, func(s *source) (*dashboard, error) { return s.measure(ctx) })
-	if len(done) > 0 {
-		fmt.Fprintln(out, dashboardTable(done))
-	}
-	return err
+// comparison is a table of queries, with a column for each trial.
+type comparison struct {
+	// name is for -only.
+	name   string
+	trials []trial
+	table  func([]*dashboard) string
 }
 
-// measureEach measures one source after another. One whose answers differ from the first one's has failed.
-func measureEach[S fmt.Stringer](ctx context.Context, todo []S, log io.Writer, measure func(S) (*dashboard, error)) (done []*dashboard, failures error) {
-	for _, s := range todo {
+// trial is a comparison's work on one server, which is started for it.
+type trial struct {
+	*source
+	measure func(context.Context, *connection, *dashboard) error
+}
+
+func (c *comparison) nameOf(t trial) string { return c.name + " " + t.name }
+
+// run makes one trial after another, and prints those that did not fail. One whose answers differ from the first
+// one's has failed.
+func (c *comparison) run(ctx context.Context, out, log io.Writer) (failures error) {
+	var done []*dashboard
+	for _, t := range c.trials {
 		if ctx.Err() != nil {
 			break
 		}
 		start := time.Now()
-		d, err := measure(s)
+		d, err := t.run(ctx)
 		if err == nil && len(done) > 0 {
 			err = d.agrees(done[0])
 		}
 		if err != nil {
-			failures = errors.Join(failures, fmt.Errorf("%s: %w", s, err))
+			failures = errors.Join(failures, fmt.Errorf("%s: %w", c.nameOf(t), err))
 			continue
 		}
 		done = append(done, d)
-		fmt.Fprintf(log, "%s, measured in %s: %.1f ms\n", s, time.Since(start).Round(time.Second), d.times)
+		fmt.Fprintf(log, "%s, measured in %s: %.1f ms\n", c.nameOf(t), time.Since(start).Round(time.Second), d.times)
 	}
-	return done, errors.Join(failures, ctx.Err())
+	if len(done) > 0 {
+		fmt.Fprintln(out, c.table(done))
+	}
+	return failures
 }
 
-func (s *source) measure(ctx context.Context) (_ *dashboard, err error) {
-	c, err := s.connect(ctx)
+func (t trial) run(ctx context.Context) (*dashboard, error) {
+	c, err := t.connect(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, c.close()) }()
-	d, f := &dashboard{name: s.name}, newFleet(*hosts, !s.csv)
+	d := &dashboard{name: t.name}
+	return d, errors.Join(t.measure(ctx, c, d), c.close())
+}
+
+// add measures a panel, whose queries next makes.
+func (d *dashboard) add(ctx context.Context, c *connection, title string, next func() string) error {
+	median, answers, err := c.repeat(ctx, min(*duration, panelTime), next)
+	d.titles = append(d.titles, title)
+	d.times = append(d.times, median)
+	d.answers = append(d.answers, answers)
+	return err
+}
+
+func compareDashboards() *comparison {
+	c := &comparison{name: "dashboards", table: dashboardTable}
+	for _, s := range sources {
+		c.trials = append(c.trials, trial{s, measureDashboard})
+	}
+	return c
+}
+
+func measureDashboard(ctx context.Context, c *connection, d *dashboard) error {
+	f := newFleet(*hosts, !c.csv)
 	if err := c.load(ctx, f, d); err != nil {
-		return nil, err
+		return err
 	}
 	for i, p := range panels {
-		v := viewer{s.dialect, rand.New(rand.NewPCG(2, uint64(i))), *hosts}
-		median, answers, err := c.repeat(ctx, min(*duration, panelTime), func() string { return v.fill(p, 0, *hours*hour) })
-		if err != nil {
-			return nil, err
+		v := viewer{c.dialect, rand.New(rand.NewPCG(2, uint64(i))), *hosts}
+		if err := d.add(ctx, c, p.title, func() string { return v.fill(p, 0, *hours*hour) }); err != nil {
+			return err
 		}
-		d.titles, d.times, d.answers = append(d.titles, p.title), append(d.times, median), append(d.answers, answers)
 	}
-	return d, c.watch(ctx, f, d)
+	return c.watch(ctx, f, d)
 }
 
 // load fills the table, and leaves the server some time for its merges.

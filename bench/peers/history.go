@@ -1,16 +1,10 @@
 package main
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"iter"
 	"math/rand/v2"
-	"net/http"
-	"net/url"
 
 	"github.com/klauspost/compress/s2"
 	"github.com/prometheus/prometheus/model/labels"
@@ -78,48 +72,37 @@ func history() iter.Seq[[]byte] {
 	}
 }
 
-func (s *metricSource) historyName() string { return "prometheus history " + s.name }
-
 // compareHistories is compareMetrics for graphs of a month and a year.
-func compareHistories(ctx context.Context, todo []*metricSource, out, log io.Writer) error {
-	done, err := measureEach(ctx, todo, log, func(s *metricSource) (*dashboard, error) { return s.measureHistory(ctx) })
-	if len(done) > 0 {
-		fmt.Fprintln(out, newTimeTable("ms of CPU for a graph of 1,000 steps", done).text)
+func compareHistories() *comparison {
+	c := &comparison{name: "prometheus history", table: func(done []*dashboard) string {
+		return newTimeTable("ms of CPU for a graph of 1,000 steps", done).text
+	}}
+	for _, s := range metricSources {
+		c.trials = append(c.trials, trial{&s.source, s.measureHistory})
 	}
-	return err
+	return c
 }
 
-func (s *metricSource) measureHistory(ctx context.Context) (_ *dashboard, err error) {
-	c, err := s.connect(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, c.close()) }()
-	c.server.Target.HTTP = cmp.Or(c.server.Target.Frontend, c.server.Target.HTTP)
-	for body := range history() {
-		if _, _, err := c.request(ctx, http.MethodPost, s.prefix+"/api/v1/write", bytes.NewReader(body)); err != nil {
-			return nil, err
-		}
+func (s *metricSource) measureHistory(ctx context.Context, c *connection, d *dashboard) error {
+	if err := s.write(ctx, c, history()); err != nil {
+		return err
 	}
 	retry.Sleep(ctx, mergeTime())
 	c.source = &source{ask: askRange}
-	d := &dashboard{name: s.name}
-	for _, g := range longGraphs {
+	for i, g := range longGraphs {
 		rng := rand.New(rand.NewPCG(8, 0))
 		asked, before := 0, c.server.CPU()
-		_, answers, err := c.repeat(ctx, min(*duration, panelTime), func() string {
+		if err := d.add(ctx, c, g.title, func() string {
 			asked++
 			end := firstReport - 60*rng.IntN(60)
-			return fmt.Sprintf("%s/api/v1/query_range?start=%d&end=%d&step=%d&query=%s",
-				s.prefix, end-g.days*day, end, g.days*day/graphSteps, url.QueryEscape(g.query))
-		})
-		if err != nil {
-			return nil, err
+			return s.rangePath(g.query, end-g.days*day, end, g.days*day/graphSteps)
+		}); err != nil {
+			return err
 		}
-		d.titles, d.times = append(d.titles, g.title), append(d.times, (c.server.CPU()-before).Seconds()*1000/float64(asked))
-		if !s.ownRate {
-			d.answers = append(d.answers, answers)
-		}
+		d.times[i] = (c.server.CPU() - before).Seconds() * 1000 / float64(asked)
 	}
-	return d, nil
+	if s.ownRate {
+		d.answers = nil
+	}
+	return nil
 }

@@ -25,8 +25,6 @@ type logSource struct {
 	senders, batches int
 }
 
-func (s *logSource) String() string { return "logs " + s.name }
-
 // logDialect has the formats of a server's filters, and of the statements that take those.
 type logDialect struct {
 	span, pod, word, phrase, part, pattern, errors, withUser string

@@ -2,9 +2,7 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -77,68 +75,66 @@ type logFile struct {
 	ends []int64
 }
 
-func (f *logFile) write() error {
+// newLogFile writes the lines to a file without a name, which goes with the process.
+func newLogFile() (*logFile, error) {
+	file, err := os.CreateTemp("", "dorisgo-bench-")
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Remove(file.Name()); err != nil {
+		return nil, err
+	}
+	f := &logFile{podLogs: newPodLogs(*logLines), file: file, ends: []int64{0}}
 	var batch []byte
 	for f.written < f.lines {
 		batch = batch[:0]
 		for range min(logBatch, f.lines-f.written) {
 			batch = f.appendLine(batch)
 		}
-		if _, err := f.file.Write(batch); err != nil {
-			return err
+		if _, err := file.Write(batch); err != nil {
+			return nil, err
 		}
 		f.ends = append(f.ends, f.ends[len(f.ends)-1]+int64(len(batch)))
 	}
-	return nil
+	return f, nil
 }
 
-// compareLogs is compareDashboards for the questions about logs.
-func compareLogs(ctx context.Context, todo []*logSource, out, log io.Writer) error {
-	if len(todo) == 0 {
-		return nil
-	}
-	file, err := os.CreateTemp("", "dorisgo-bench-")
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	f := &logFile{podLogs: newPodLogs(*logLines), file: file, ends: []int64{0}}
-	if err := errors.Join(os.Remove(file.Name()), f.write()); err != nil {
-		return err
-	}
-	done, err := measureEach(ctx, todo, log, func(s *logSource) (*dashboard, error) { return s.measure(ctx, f) })
-	if len(done) > 0 {
+func compareLogs() *comparison {
+	var f *logFile // the first trial makes it
+	c := &comparison{name: "logs", table: func(done []*dashboard) string {
 		t := newTimeTable(fmt.Sprintf("%s lines of %d bytes, median ms", figure(f.lines), f.ends[len(f.ends)-1]/int64(f.lines)), done)
 		t.add("lines/s of the load, until visible", func(d *dashboard) float64 { return d.loadRate })
 		t.add("bytes a line", func(d *dashboard) float64 { return d.rowBytes })
-		fmt.Fprintln(out, t.text)
+		return t.text
+	}}
+	for _, s := range logSources {
+		c.trials = append(c.trials, trial{&s.source, func(ctx context.Context, conn *connection, d *dashboard) (err error) {
+			if f == nil {
+				if f, err = newLogFile(); err != nil {
+					return err
+				}
+			}
+			return s.measure(ctx, conn, f, d)
+		}})
 	}
-	return err
+	return c
 }
 
-func (s *logSource) measure(ctx context.Context, f *logFile) (_ *dashboard, err error) {
-	c, err := s.connect(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, c.close()) }()
-	d := &dashboard{name: s.name}
+func (s *logSource) measure(ctx context.Context, c *connection, f *logFile, d *dashboard) error {
 	if err := s.load(ctx, c, f, d); err != nil {
-		return nil, err
+		return err
 	}
 	for i, q := range questions {
 		who := searcher{s.logDialect, rand.New(rand.NewPCG(4, uint64(i))), f.podLogs}
-		median, answers, err := c.repeat(ctx, min(*duration, panelTime), func() string { return q.query(who) })
-		if err != nil {
-			return nil, err
+		if err := d.add(ctx, c, q.title, func() string { return q.query(who) }); err != nil {
+			return err
 		}
 		// Only a line's time and message are spelled alike by all servers.
-		for n, values := range answers {
-			answers[n] = slices.Concat([]string{inUTC(values[0])}, values[1:min(len(values), 2)])
+		for n, values := range d.answers[i] {
+			d.answers[i][n] = slices.Concat([]string{inUTC(values[0])}, values[1:min(len(values), 2)])
 		}
-		d.titles, d.times, d.answers = append(d.titles, q.title), append(d.times, median), append(d.answers, answers)
 	}
-	return d, nil
+	return nil
 }
 
 // load sends all lines, and leaves the server some time for its merges.
@@ -164,7 +160,7 @@ func (s *logSource) load(ctx context.Context, c *connection, f *logFile, d *dash
 	}
 	d.loadRate = float64(f.lines) / time.Since(start).Seconds()
 	// VictoriaLogs counts new lines a moment before it finds them.
-	retry.Sleep(ctx, min(max(*duration*2, 5*time.Second), time.Minute))
+	retry.Sleep(ctx, mergeTime())
 	size, err := c.bytesOf(ctx)
 	d.rowBytes = float64(size) / float64(f.lines)
 	return err

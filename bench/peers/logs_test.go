@@ -28,7 +28,7 @@ func TestLogsAreJSONWithTheSearchedIDs(t *testing.T) {
 	for _, s := range logSources {
 		for _, q := range questions {
 			if text := q.query(searcher{s.logDialect, rand.New(rand.NewPCG(1, 1)), g}); strings.Contains(text, "%!") {
-				t.Errorf("%s, %s: %s", s, q.title, text)
+				t.Errorf("%s, %s: %s", s.name, q.title, text)
 			}
 		}
 	}

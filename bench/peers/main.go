@@ -6,6 +6,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -15,6 +16,7 @@ import (
 	"os/signal"
 	"regexp"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -49,51 +51,40 @@ func run(ctx context.Context) error {
 		return fmt.Errorf("-only: %w", err)
 	}
 	todo := slices.DeleteFunc(cells(tables), func(c cell) bool { return !wanted.MatchString(c.String()) })
-	viewed := slices.DeleteFunc(slices.Clone(sources), func(s *source) bool { return !wanted.MatchString(s.String()) })
-	searched := slices.DeleteFunc(slices.Clone(logSources), func(s *logSource) bool { return !wanted.MatchString(s.String()) })
-	graphed := slices.DeleteFunc(slices.Clone(metricSources), func(s *metricSource) bool { return !wanted.MatchString(s.String()) })
-	aged := slices.DeleteFunc(slices.Clone(metricSources), func(s *metricSource) bool { return !wanted.MatchString(s.historyName()) })
-	inSuites := slices.DeleteFunc(slices.Clone(suiteSources), func(s *suiteSource) bool { return !wanted.MatchString(s.String()) })
-	compareQueries := func() error {
-		return errors.Join(compareDashboards(ctx, viewed, os.Stdout, os.Stderr), compareLogs(ctx, searched, os.Stdout, os.Stderr),
-			compareMetrics(ctx, graphed, os.Stdout, os.Stderr), compareHistories(ctx, aged, os.Stdout, os.Stderr),
-			compareSuites(ctx, inSuites, os.Stdout, os.Stderr))
+	var names []string
+	for _, c := range todo {
+		names = append(names, c.String())
+	}
+	comparisons := []*comparison{compareDashboards(), compareLogs(), compareMetrics(), compareHistories(), compareTotals(), compareNested()}
+	for _, c := range comparisons {
+		c.trials = slices.DeleteFunc(c.trials, func(t trial) bool { return !wanted.MatchString(c.nameOf(t)) })
+		for _, t := range c.trials {
+			names = append(names, c.nameOf(t))
+		}
 	}
 	switch {
-	case len(todo)+len(viewed)+len(searched)+len(graphed)+len(aged)+len(inSuites) == 0:
+	case len(names) == 0:
 		return fmt.Errorf("-only %s matches nothing: -list prints the names", *only)
 	case *duration <= 0:
 		return errors.New("-duration must be positive")
 	case *hosts < 8 || *hours < 1 || *logLines < 1000 || *logLines > 1e9:
 		return errors.New("-hosts must be at least 8, -hours at least 1, and -lines between a thousand and a billion")
 	case *list:
-		for _, c := range todo {
-			fmt.Println(c)
-		}
-		for _, s := range viewed {
-			fmt.Println(s)
-		}
-		for _, s := range searched {
-			fmt.Println(s)
-		}
-		for _, s := range graphed {
-			fmt.Println(s)
-		}
-		for _, s := range aged {
-			fmt.Println(s.historyName())
-		}
-		for _, s := range inSuites {
-			fmt.Println(s)
-		}
+		fmt.Println(strings.Join(names, "\n"))
 		return nil
-	case len(todo) == 0:
-		return compareQueries()
 	}
-	if err := os.MkdirAll(*resultDir, 0o755); err != nil {
-		return err
+	var failures error
+	if len(todo) > 0 {
+		if err := os.MkdirAll(*resultDir, 0o755); err != nil {
+			return err
+		}
+		report, err := compare(ctx, tables, todo, os.Stdout, os.Stderr)
+		failures = errors.Join(err, report.Err(), report.Save(*resultDir))
 	}
-	report, err := compare(ctx, tables, todo, os.Stdout, os.Stderr)
-	return errors.Join(err, report.Err(), report.Save(*resultDir), compareQueries())
+	for _, c := range comparisons {
+		failures = errors.Join(failures, c.run(ctx, os.Stdout, os.Stderr))
+	}
+	return cmp.Or(failures, ctx.Err())
 }
 
 // compare prints what it has measured, also if ctx ends early. A server that cannot be installed is

@@ -7,7 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
+	"iter"
 	"math/rand/v2"
 	"net/http"
 	"net/url"
@@ -36,8 +36,6 @@ type metricSource struct {
 	// ownRate says that rate() has another definition than in Prometheus, so that those answers cannot be compared.
 	ownRate bool
 }
-
-func (s *metricSource) String() string { return "prometheus " + s.name }
 
 var metricSources = []*metricSource{{
 	source: source{name: "dorisgo", install: ours(0), ask: askOurs}, prefix: "/prometheus/bench",
@@ -77,44 +75,50 @@ var graphs = []struct{ title, query string }{
 	{"10,000 series", `max by (mode) (max_over_time(node_cpu_seconds_total[1m])) + %d`},
 }
 
-// compareMetrics is compareDashboards for remote write and PromQL.
-func compareMetrics(ctx context.Context, todo []*metricSource, out, log io.Writer) error {
-	done, err := measureEach(ctx, todo, log, func(s *metricSource) (*dashboard, error) { return s.measure(ctx) })
-	if len(done) > 0 {
+func compareMetrics() *comparison {
+	c := &comparison{name: "prometheus", table: func(done []*dashboard) string {
 		t := newTimeTable(figure(sampleCount)+" samples, median ms for a graph of an hour", done)
 		t.add("µs of CPU to write a sample", func(d *dashboard) float64 { return d.rowMicros })
 		t.add("bytes a sample", func(d *dashboard) float64 { return d.rowBytes })
-		fmt.Fprintln(out, t.text)
+		return t.text
+	}}
+	for _, s := range metricSources {
+		c.trials = append(c.trials, trial{&s.source, s.measure})
 	}
-	return err
+	return c
 }
 
-func (s *metricSource) measure(ctx context.Context) (_ *dashboard, err error) {
-	c, err := s.connect(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, c.close()) }()
-	c.server.Target.HTTP = cmp.Or(c.server.Target.Frontend, c.server.Target.HTTP)
-	d := &dashboard{name: s.name}
+func (s *metricSource) measure(ctx context.Context, c *connection, d *dashboard) error {
 	if err := s.load(ctx, c, d); err != nil {
-		return nil, err
+		return err
 	}
 	c.source = &source{ask: askRange}
 	for i, g := range graphs {
 		rng := rand.New(rand.NewPCG(6, uint64(i)))
-		median, answers, err := c.repeat(ctx, min(*duration, panelTime), func() string {
+		if err := d.add(ctx, c, g.title, func() string {
 			start := firstReport + 60*(2+rng.IntN(55))
-			return fmt.Sprintf("%s/api/v1/query_range?start=%d&end=%d&step=%d&query=%s",
-				s.prefix, start, start+hour, scrapeEvery, url.QueryEscape(fmt.Sprintf(g.query, rng.IntN(scrapeTargets))))
-		})
-		if err != nil {
-			return nil, err
+			return s.rangePath(fmt.Sprintf(g.query, rng.IntN(scrapeTargets)), start, start+hour, scrapeEvery)
+		}); err != nil {
+			return err
 		}
-		d.titles = append(d.titles, g.title)
-		d.times, d.answers = append(d.times, median), append(d.answers, answers)
 	}
-	return d, nil
+	return nil
+}
+
+// rangePath asks for a graph. Its times are in seconds.
+func (s *metricSource) rangePath(query string, start, end, step int) string {
+	return fmt.Sprintf("%s/api/v1/query_range?start=%d&end=%d&step=%d&query=%s", s.prefix, start, end, step, url.QueryEscape(query))
+}
+
+// write sends remote writes. Those and all later requests go to dorisgo's frontend.
+func (s *metricSource) write(ctx context.Context, c *connection, bodies iter.Seq[[]byte]) error {
+	c.server.Target.HTTP = cmp.Or(c.server.Target.Frontend, c.server.Target.HTTP)
+	for body := range bodies {
+		if _, _, err := c.request(ctx, http.MethodPost, s.prefix+"/api/v1/write", bytes.NewReader(body)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // mergeTime is how long a server is left alone after the last write.
@@ -123,10 +127,8 @@ func mergeTime() time.Duration { return min(max(*duration*2, 5*time.Second), tim
 // load sends all samples, and counts the server's CPU time until its merges have had a minute.
 func (s *metricSource) load(ctx context.Context, c *connection, d *dashboard) error {
 	before := c.server.CPU()
-	for body := range scrapes(scrapeTargets, scrapeCount) {
-		if _, _, err := c.request(ctx, http.MethodPost, s.prefix+"/api/v1/write", bytes.NewReader(body)); err != nil {
-			return err
-		}
+	if err := s.write(ctx, c, scrapes(scrapeTargets, scrapeCount)); err != nil {
+		return err
 	}
 	if s.flush != "" {
 		if _, _, err := c.request(ctx, http.MethodPost, s.flush, nil); err != nil {

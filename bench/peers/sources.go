@@ -36,8 +36,6 @@ type source struct {
 	csv bool
 }
 
-func (s *source) String() string { return "dashboards " + s.name }
-
 // sources has dorisgo first. It and QuestDB make the table from the first write.
 var sources = []*source{{
 	name: "dorisgo", install: ours(0), ask: askOurs,

@@ -2,10 +2,7 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"slices"
 )
 
 // suite is a few queries on one table, which follow its loads at once.
@@ -34,68 +31,51 @@ var nested = &suite{"nested", "arrays and maps in 350,000 rows", `INSERT INTO vi
 	{"the sum of an array", "SELECT sum(array_sum(counts)) FROM visits", "SELECT sum(arraySum(counts)) FROM visits"},
 }}
 
-// suiteSource is a server with the table of a suite.
-type suiteSource struct {
-	source
-	suite *suite
-	// numbers is a relation of some numbers.
-	numbers string
+func compareTotals() *comparison {
+	return totals.compare(
+		totals.onOurs("dorisgo", "(page VARCHAR(40), hits BIGINT SUM, slowest INT MAX) AGGREGATE"),
+		totals.onOurs("dorisgo, DUPLICATE KEY", "(page VARCHAR(40), hits BIGINT, slowest INT) DUPLICATE"),
+		totals.onClickHouse("(page String, hits SimpleAggregateFunction(sum, Int64), slowest SimpleAggregateFunction(max, Int32)) ENGINE AggregatingMergeTree"))
 }
 
-func (s *suiteSource) String() string { return s.suite.name + " " + s.name }
+func compareNested() *comparison {
+	return nested.compare(
+		nested.onOurs("dorisgo", "(page VARCHAR(40), tags ARRAY<STRING>, counts ARRAY<INT>, labels MAP<STRING, STRING>) DUPLICATE"),
+		nested.onClickHouse("(page String, tags Array(String), counts Array(Int32), labels Map(String, String)) ENGINE MergeTree"))
+}
 
-func (s *suite) onOurs(name, definition string) *suiteSource {
+func (s *suite) compare(trials ...trial) *comparison {
+	return &comparison{s.name, trials, func(done []*dashboard) string { return newTimeTable(s.title+", median ms", done).text }}
+}
+
+func (s *suite) onOurs(name, definition string) trial {
 	setup := []string{"CREATE DATABASE bench", "USE bench", "CREATE TABLE visits " + definition + " KEY(page) DISTRIBUTED BY HASH(page) BUCKETS 1"}
-	return &suiteSource{source{name: name, install: ours(0), ask: askOurs, setup: setup}, s, `numbers("number" = "%d")`}
+	return trial{&source{name: name, install: ours(0), ask: askOurs, setup: setup}, s.measure}
 }
 
-func (s *suite) onClickHouse(definition string) *suiteSource {
+func (s *suite) onClickHouse(definition string) trial {
 	setup := []string{"CREATE TABLE visits " + definition + " ORDER BY page"}
-	return &suiteSource{source{name: clickHouse.name, install: clickHouse.install, ask: askClickHouse, setup: setup}, s, "numbers(%d)"}
+	return trial{&source{name: clickHouse.name, install: clickHouse.install, ask: askClickHouse, setup: setup}, s.measure}
 }
 
-var suiteSources = []*suiteSource{
-	totals.onOurs("dorisgo", "(page VARCHAR(40), hits BIGINT SUM, slowest INT MAX) AGGREGATE"),
-	totals.onOurs("dorisgo, DUPLICATE KEY", "(page VARCHAR(40), hits BIGINT, slowest INT) DUPLICATE"),
-	totals.onClickHouse("(page String, hits SimpleAggregateFunction(sum, Int64), slowest SimpleAggregateFunction(max, Int32)) ENGINE AggregatingMergeTree"),
-	nested.onOurs("dorisgo", "(page VARCHAR(40), tags ARRAY<STRING>, counts ARRAY<INT>, labels MAP<STRING, STRING>) DUPLICATE"),
-	nested.onClickHouse("(page String, tags Array(String), counts Array(Int32), labels Map(String, String)) ENGINE MergeTree"),
-}
-
-func compareSuites(ctx context.Context, todo []*suiteSource, out, log io.Writer) (failures error) {
-	for _, each := range []*suite{totals, nested} {
-		own := slices.DeleteFunc(slices.Clone(todo), func(s *suiteSource) bool { return s.suite != each })
-		done, err := measureEach(ctx, own, log, func(s *suiteSource) (*dashboard, error) { return s.measure(ctx) })
-		if len(done) > 0 {
-			fmt.Fprintln(out, newTimeTable(each.title+", median ms", done).text)
-		}
-		failures = errors.Join(failures, err)
+func (s *suite) measure(ctx context.Context, c *connection, d *dashboard) error {
+	numbers := `numbers("number" = "%d")`
+	if c.name == clickHouse.name {
+		numbers = "numbers(%d)"
 	}
-	return failures
-}
-
-func (s *suiteSource) measure(ctx context.Context) (_ *dashboard, err error) {
-	c, err := s.connect(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, c.close()) }()
 	for i := range suiteLoads {
-		if _, _, err := c.ask(ctx, c, fmt.Sprintf(s.suite.insert, i*suiteLoadRows, fmt.Sprintf(s.numbers, suiteLoadRows))); err != nil {
-			return nil, err
+		if _, _, err := c.ask(ctx, c, fmt.Sprintf(s.insert, i*suiteLoadRows, fmt.Sprintf(numbers, suiteLoadRows))); err != nil {
+			return err
 		}
 	}
-	d := &dashboard{name: s.name}
-	for _, q := range s.suite.queries {
+	for _, q := range s.queries {
 		text := q[1]
-		if s.name == clickHouse.name {
+		if c.name == clickHouse.name {
 			text = q[len(q)-1]
 		}
-		median, answers, err := c.repeat(ctx, min(*duration, panelTime), func() string { return text })
-		if err != nil {
-			return nil, err
+		if err := d.add(ctx, c, q[0], func() string { return text }); err != nil {
+			return err
 		}
-		d.titles, d.times, d.answers = append(d.titles, q[0]), append(d.times, median), append(d.answers, answers)
 	}
-	return d, nil
+	return nil
 }
