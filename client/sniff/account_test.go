@@ -39,7 +39,7 @@ func store(t *testing.T, name, text string, o Options, columns []streamload.Colu
 	t.Helper()
 	f, err := Open(t.Context(), &bulkload.Source{Name: name, Stream: strings.NewReader(text)}, o)
 	if err == nil && columns == nil {
-		columns, err = Columns(t.Context(), []*File{f})
+		columns, err = draftColumns(t.Context(), []*File{f})
 	}
 	var p *Plan
 	if err == nil {
@@ -402,7 +402,7 @@ func TestNamesOfSeveralFiles(t *testing.T) {
 			}
 			files = append(files, f)
 		}
-		columns, err := Columns(t.Context(), files)
+		columns, err := draftColumns(t.Context(), files)
 		if got := fmt.Sprint(typed(columns), files[0].warnings); !strings.HasPrefix(got, want) {
 			t.Errorf("%s, %v, want %s", got, err, want)
 		}

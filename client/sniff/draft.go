@@ -24,17 +24,6 @@ type Draft struct {
 	NullWords []string
 }
 
-// Columns are those of a Draft for some files.
-func Columns(ctx context.Context, files []*File) ([]streamload.Column, error) {
-	var d Draft
-	for _, f := range files {
-		if err := d.Add(ctx, f); err != nil {
-			return nil, fmt.Errorf("%s: %w", f.source.Name, err)
-		}
-	}
-	return d.Columns()
-}
-
 // Add makes room for a file. It refuses one with rows that the server would refuse, since a
 // table that is made of the others may be wrong.
 func (d *Draft) Add(ctx context.Context, f *File) (err error) {

@@ -2,6 +2,7 @@ package sniff
 
 import (
 	"bytes"
+	"context"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -33,7 +34,7 @@ func outcomeOf(t *testing.T, s *bulkload.Source, text string, o Options, columns
 	}
 	var b bytes.Buffer
 	if columns == nil {
-		if columns, err = Columns(t.Context(), []*File{f}); err != nil {
+		if columns, err = draftColumns(t.Context(), []*File{f}); err != nil {
 			return err.Error()
 		}
 		fmt.Fprint(&b, typed(columns))
@@ -307,7 +308,7 @@ func TestColumnsOfSeveralFiles(t *testing.T) {
 		}
 		files = append(files, f)
 	}
-	if columns, err := Columns(t.Context(), files); fmt.Sprint(typed(columns)) != "[{a STRING} {b DECIMAL(18,4)} {c BOOLEAN}]" {
+	if columns, err := draftColumns(t.Context(), files); fmt.Sprint(typed(columns)) != "[{a STRING} {b DECIMAL(18,4)} {c BOOLEAN}]" {
 		t.Errorf("%v, %v", columns, err)
 	}
 }
@@ -323,7 +324,7 @@ func TestNoTableForAWideDecimal(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if columns, err := Columns(t.Context(), []*File{f}); err == nil || !strings.Contains(err.Error(), "column amount") {
+	if columns, err := draftColumns(t.Context(), []*File{f}); err == nil || !strings.Contains(err.Error(), "column amount") {
 		t.Errorf("%v, %v", columns, err)
 	}
 }
@@ -364,4 +365,15 @@ func FuzzRecords(f *testing.F) {
 		outcome(t, text, Options{Headers: map[string]string{"column_separator": ","}}, people)
 		outcome(t, text, Options{Headers: map[string]string{"column_separator": ","}}, nil)
 	})
+}
+
+// draftColumns are those of a Draft for some files.
+func draftColumns(ctx context.Context, files []*File) ([]streamload.Column, error) {
+	var d Draft
+	for _, f := range files {
+		if err := d.Add(ctx, f); err != nil {
+			return nil, fmt.Errorf("%s: %w", f.source.Name, err)
+		}
+	}
+	return d.Columns()
 }
