@@ -21,7 +21,7 @@ import (
 // benchCommand is `dorisgo bench`.
 func benchCommand() *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Repeat published benchmarks"}
-	c.AddCommand(benchPeersCommand(), benchFloorCommand(), benchMariaDBCommand(), benchStreamLoadCommand(), benchInsertCommand(), benchKVCommand(), benchOLTPCommand(), benchVisibleCommand(), benchReadOwnWritesCommand(), benchRowsCommand())
+	c.AddCommand(benchPeersCommand(), benchFloorCommand(), benchStreamLoadCommand(), benchInsertCommand(), benchKVCommand(), benchOLTPCommand(), benchVisibleCommand(), benchReadOwnWritesCommand(), benchRowsCommand())
 	return c
 }
 
@@ -201,6 +201,14 @@ func startBinary(ctx context.Context, binary string, frontends, backends int, se
 		}
 	}
 	return bench.StartOurs(ctx, binary, frontends, backends, sets)
+}
+
+func startMariaDB(ctx context.Context, sets []string) (*bench.Server, error) {
+	program, err := bench.MariaDB.Find("")
+	if err != nil {
+		return nil, fmt.Errorf("%w: install MariaDB's server", err)
+	}
+	return bench.MariaDB.Start(ctx, program, sets)
 }
 
 // progressLine keeps one line of a terminal up to date. A log gets only what is done.

@@ -124,28 +124,3 @@ func benchFloorCommand() *cobra.Command {
 		},
 	}
 }
-
-// benchMariaDBCommand lets bench/sysbench.sh have the same MariaDB as all other benchmarks.
-func benchMariaDBCommand() *cobra.Command {
-	return &cobra.Command{
-		Use: "mariadb", Short: "Run MariaDB in a temporary directory until interrupted", Args: cobra.NoArgs, Hidden: true,
-		Example: "  dorisgo bench mariadb",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := startMariaDB(cmd.Context(), nil)
-			if err != nil {
-				return err
-			}
-			fmt.Fprintf(cmd.OutOrStdout(), "ready addr=%s pid=%d\n", s.Target.Login.Addr, s.Target.PIDs[0])
-			<-cmd.Context().Done()
-			return s.Stop()
-		},
-	}
-}
-
-func startMariaDB(ctx context.Context, sets []string) (*bench.Server, error) {
-	program, err := bench.MariaDB.Find("")
-	if err != nil {
-		return nil, fmt.Errorf("%w: install MariaDB's server", err)
-	}
-	return bench.MariaDB.Start(ctx, program, sets)
-}
