@@ -64,11 +64,7 @@ func shortenBulk(r *http.Request, answer []byte) []byte {
 	return answer
 }
 
-// answerBulk fails the whole request if one table's load did: not every shipper retries single items.
-func answerBulk(h *bepb.DirectHead, b *record.Batch) *bepb.DirectReply {
-	if err := b.Err(); err != nil {
-		return bulkFailure(h, statusOf(err), err.Error())
-	}
+func answerBulk(_ *bepb.DirectHead, b *record.Batch) *bepb.DirectReply {
 	text := []byte(allStored)
 	if bad, _ := b.Bad(); bad > 0 {
 		text = []byte(`{"took":0,"errors":true,"items":[`)

@@ -68,9 +68,6 @@ func decodeInflux(h *bepb.DirectHead, b *record.Batch) error {
 }
 
 func answerInflux(h *bepb.DirectHead, b *record.Batch) *bepb.DirectReply {
-	if err := b.Err(); err != nil {
-		return influxFailure(h, statusOf(err), err.Error())
-	}
 	bad, first := b.Bad()
 	if bad == 0 {
 		return &bepb.DirectReply{Status: http.StatusNoContent}

@@ -56,9 +56,6 @@ func decodeOTLP(h *bepb.DirectHead, b *record.Batch) error {
 
 // answerOTLP gives the export response, which has the same fields for every signal.
 func answerOTLP(h *bepb.DirectHead, b *record.Batch) *bepb.DirectReply {
-	if err := b.Err(); err != nil {
-		return otlpFailure(h, statusOf(err), err.Error())
-	}
 	signal, isJSON := otlpOption(h)
 	bad, first := b.Bad()
 	switch {

@@ -50,9 +50,6 @@ func decodePrometheus(h *bepb.DirectHead, b *record.Batch) error {
 }
 
 func answerPrometheus(h *bepb.DirectHead, b *record.Batch) *bepb.DirectReply {
-	if err := b.Err(); err != nil {
-		return prometheusFailure(h, statusOf(err), err.Error())
-	}
 	n, reply := prometheus.Count(b), &bepb.DirectReply{Status: http.StatusNoContent}
 	if n.Bad > 0 {
 		reply = prometheusFailure(h, http.StatusBadRequest, fmt.Sprintf("partial write: %d of %d samples rejected, the first because %s: %.300s",

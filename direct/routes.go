@@ -30,7 +30,7 @@ type Protocol struct {
 	headers http.Header
 	// Decode reads the body of a batch. A bad row is no error.
 	Decode func(*bepb.DirectHead, *record.Batch) error
-	// answer words what has become of a batch whose loads have ended.
+	// answer words what has become of the rows of a batch, none of whose loads has failed.
 	answer func(*bepb.DirectHead, *record.Batch) *bepb.DirectReply
 	// failure words an error.
 	failure func(h *bepb.DirectHead, status int, text string) *bepb.DirectReply

@@ -178,9 +178,14 @@ func (n *Node) note(h *bepb.DirectHead, reply *bepb.DirectReply, loggedIn bool) 
 	n.Refusals.note(db, user, h, reply)
 }
 
-// Answer says what has become of a batch whose loads have ended.
-func (p *Protocol) Answer(h *bepb.DirectHead, b *record.Batch) *bepb.DirectReply {
-	reply := p.answer(h, b)
+// Answer says what has become of a batch whose loads have ended. The whole request fails if one table's load did: not
+// every sender retries single rows.
+func (p *Protocol) Answer(h *bepb.DirectHead, b *record.Batch) (reply *bepb.DirectReply) {
+	if err := b.Err(); err != nil {
+		reply = p.failure(h, statusOf(err), err.Error())
+	} else {
+		reply = p.answer(h, b)
+	}
 	reply.Accepted, reply.Refusals = outcomesOf(b)
 	return reply
 }
