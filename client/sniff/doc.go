@@ -9,8 +9,8 @@
 // Rules:
 //   - A header that is given wins. Rows with tabs and no header line are left as they are.
 //   - The table is the best witness: the line that names its columns gives separator and
-//     header. Without such a line the most regular dialect is taken, and DuckDB's sniffer
-//     breaks a tie. For a new table the header is the line that differs from the rows (header.go).
+//     header. Without such a line the most regular dialect is taken.
+//     For a new table the header is the line that differs from the rows (header.go).
 //   - A spelling counts only if the values prove it (ballot.go). One that is ambiguous is
 //     refused, with the flag that resolves it.
 //   - The sample gives the form, and one pass over the whole file checks it (census.go).

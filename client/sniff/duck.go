@@ -14,23 +14,6 @@ import (
 	"dorisgo/value"
 )
 
-// withEngine calls use with a DuckDB that can read the file at a path, which it is given in
-// its absolute form, and the files in dirs.
-func withEngine(path string, use func(db *duck.DB, path string) error, dirs ...string) error {
-	path, err := filepath.Abs(path)
-	if err != nil {
-		return err
-	}
-	if path, err = filepath.EvalSymlinks(path); err != nil {
-		return err
-	}
-	db, err := duck.Open(duck.Options{Dirs: append(dirs, filepath.Dir(path)), MemoryLimitBytes: 512 << 20, Threads: 1})
-	if err != nil {
-		return err
-	}
-	return errors.Join(use(db, path), db.Close())
-}
-
 // texts reads up to n rows of texts. NULL is nil.
 func texts(ctx context.Context, n int, next func(context.Context) (*block.Block, error)) (rows [][]*string, _ error) {
 	for len(rows) < n {
@@ -111,26 +94,36 @@ func (f *File) parquetRows(ctx context.Context, n int) (names []string, rows [][
 }
 
 // readParquet starts to read all columns as the server does, and so refuses those that it would.
-func (f *File) readParquet(ctx context.Context, use func(*duck.ForeignFile, *duck.ForeignRows) error) error {
+func (f *File) readParquet(ctx context.Context, use func(*duck.ForeignFile, *duck.ForeignRows) error) (err error) {
 	scratch, err := filepath.Abs(os.TempDir())
 	if err != nil {
 		return err
 	}
-	return withEngine(f.source.Name, func(db *duck.DB, path string) error {
-		file, err := db.OpenForeign(ctx, path, f.source.Name)
-		if err != nil {
-			return err
-		}
-		file.Scratch = scratch
-		all := make([]int, len(file.Columns()))
-		for i := range all {
-			all[i] = i
-		}
-		result, err := file.ReadAs(ctx, all, nil)
-		if err != nil {
-			return err
-		}
-		defer result.Close()
-		return use(file, result)
-	}, scratch)
+	path, err := filepath.Abs(f.source.Name)
+	if err != nil {
+		return err
+	}
+	if path, err = filepath.EvalSymlinks(path); err != nil {
+		return err
+	}
+	db, err := duck.Open(duck.Options{Dirs: []string{scratch, filepath.Dir(path)}, MemoryLimitBytes: 512 << 20, Threads: 1})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	file, err := db.OpenForeign(ctx, path, f.source.Name)
+	if err != nil {
+		return err
+	}
+	file.Scratch = scratch
+	all := make([]int, len(file.Columns()))
+	for i := range all {
+		all[i] = i
+	}
+	result, err := file.ReadAs(ctx, all, nil)
+	if err != nil {
+		return err
+	}
+	defer result.Close()
+	return use(file, result)
 }
