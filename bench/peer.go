@@ -1,8 +1,8 @@
 package bench
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -150,22 +149,11 @@ func listen(ctx context.Context) (_ net.Listener, port string, _ error) {
 	return l, strconv.Itoa(int(l.Addr().(*net.TCPAddr).AddrPort().Port())), nil
 }
 
-// freePort is for servers that cannot choose one and report it.
-func freePort(ctx context.Context) (string, error) {
-	ports, err := FreePorts(ctx, 1)
-	return strings.Join(ports, ""), err
-}
-
-// FreePorts returns n different ones.
-func FreePorts(ctx context.Context, n int) (ports []string, err error) {
-	for range n {
-		port, err := launch.FreePort(ctx)
-		if err != nil {
-			return nil, err
-		}
-		ports = append(ports, strconv.Itoa(port))
-	}
-	return ports, nil
+// FreePort is for servers that cannot choose one and report it. If there is none, the next process fails to start.
+func (s *Server) FreePort(ctx context.Context) string {
+	port, err := launch.FreePort(ctx)
+	s.noPort = cmp.Or(s.noPort, err)
+	return strconv.Itoa(port)
 }
 
 // MariaDBOptions are the options that every measured MariaDB server gets.
@@ -187,11 +175,10 @@ var MariaDB = &Peer{
 		}
 		// A MariaDB that starts removes the temporary tables in its tmpdir, even those of another.
 		data, temp := "--datadir="+filepath.Join(s.dir, "data"), "--tmpdir="+s.dir
-		err := s.Prepare(ctx, program, "mariadb-install-db", "--no-defaults", data, temp, "--auth-root-authentication-method=normal", "--skip-test-db")
-		port, noPort := freePort(ctx)
-		if err = errors.Join(err, noPort); err != nil {
+		if err := s.Prepare(ctx, program, "mariadb-install-db", "--no-defaults", data, temp, "--auth-root-authentication-method=normal", "--skip-test-db"); err != nil {
 			return err
 		}
+		port := s.FreePort(ctx)
 		args := append([]string{"--no-defaults", data, temp, "--socket=" + filepath.Join(s.dir, "s"), "--pid-file=" + filepath.Join(s.dir, "pid"), "--port=" + port}, MariaDBOptions...)
 		for _, set := range sets {
 			args = append(args, "--"+set)

@@ -27,10 +27,7 @@ var clickHouse = &Peer{
 	Name: "clickhouse", title: "ClickHouse", program: "clickhouse-server", places: []string{"/usr/sbin"}, does: loads,
 	note: "takes the rows into a Buffer table, which a MergeTree gets once a second.",
 	start: func(ctx context.Context, s *Server, program string, _ []string) error {
-		port, err := freePort(ctx)
-		if err != nil {
-			return err
-		}
+		port := s.FreePort(ctx)
 		config := filepath.Join(s.dir, "config.xml")
 		if err := os.WriteFile(config, fmt.Appendf(nil, clickHouseConfig, port), 0o600); err != nil {
 			return err
@@ -82,10 +79,7 @@ var victoriaLogs = &Peer{
 	Name: "victorialogs", title: "VictoriaLogs", program: "victoria-logs", does: loads,
 	note: "keeps the rows as one stream. A rising key is their time, a random one an ordinary field.",
 	start: func(ctx context.Context, s *Server, program string, _ []string) error {
-		port, err := freePort(ctx)
-		if err != nil {
-			return err
-		}
+		port := s.FreePort(ctx)
 		d := victoriaLogsDriver{addr: loopback(port)}
 		s.Target.driver, s.Target.HTTP = d, d.addr
 		return s.Serve(ctx, syscall.SIGTERM, answers(d), program,

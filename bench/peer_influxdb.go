@@ -23,12 +23,8 @@ var influxDB = &Peer{
 	Name: "influxdb", title: "InfluxDB", program: "influxd", does: lineWrites, syncs: true,
 	note: "has its default settings, without a log of requests.",
 	start: func(ctx context.Context, s *Server, program string, _ []string) error {
-		ports, err := FreePorts(ctx, 2)
-		if err != nil {
-			return err
-		}
-		d, config := influxDBDriver{addr: loopback(ports[0])}, filepath.Join(s.dir, "influxdb.conf")
-		if err := os.WriteFile(config, fmt.Appendf(nil, influxDBConfig, loopback(ports[1]), d.addr), 0o600); err != nil {
+		d, config := influxDBDriver{addr: loopback(s.FreePort(ctx))}, filepath.Join(s.dir, "influxdb.conf")
+		if err := os.WriteFile(config, fmt.Appendf(nil, influxDBConfig, loopback(s.FreePort(ctx)), d.addr), 0o600); err != nil {
 			return err
 		}
 		s.Target.driver = d

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"net"
 	"path/filepath"
@@ -24,11 +23,10 @@ var postgreSQL = &Peer{
 			return err
 		}
 		data := filepath.Join(s.dir, "data")
-		err := s.Prepare(ctx, program, "initdb", "--no-sync", "--auth=trust", "--username=postgres", "--no-locale", "--encoding=UTF8", data)
-		port, noPort := freePort(ctx)
-		if err = errors.Join(err, noPort); err != nil {
+		if err := s.Prepare(ctx, program, "initdb", "--no-sync", "--auth=trust", "--username=postgres", "--no-locale", "--encoding=UTF8", data); err != nil {
 			return err
 		}
+		port := s.FreePort(ctx)
 		d := postgresDriver{addr: loopback(port)}
 		s.Target.driver = d
 		// SIGQUIT spares it a checkpoint of data that is about to be removed.

@@ -25,6 +25,8 @@ type Server struct {
 	procs  []*process
 	// account, if set, is whom a peer runs as.
 	account *syscall.SysProcAttr
+	// noPort is the first error of FreePort.
+	noPort error
 }
 
 const (
@@ -99,9 +101,9 @@ func StartCluster(ctx context.Context, binary string, frontends, backends int, s
 func (s *Server) startFrontends(ctx context.Context, binary string, n int, sets []string) (*process, error) {
 	ports := []string{"0"}
 	if n > 1 {
-		var err error
-		if ports, err = FreePorts(ctx, n); err != nil {
-			return nil, err
+		ports = nil
+		for range n {
+			ports = append(ports, s.FreePort(ctx))
 		}
 		sets = append(sets, "frontends=127.0.0.1:"+strings.Join(ports, ",127.0.0.1:"))
 	}
@@ -189,6 +191,9 @@ func (s *Server) run(binary, name string, args []string) (*process, error) {
 
 // add starts one more process of the server.
 func (s *Server) add(cmd *exec.Cmd, name string, end syscall.Signal) (*process, error) {
+	if s.noPort != nil {
+		return nil, s.noPort
+	}
 	started, err := launch.Start(cmd, filepath.Join(s.dir, fmt.Sprintf("%s-%d.log", name, len(s.procs))))
 	if err != nil {
 		return nil, err

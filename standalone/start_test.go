@@ -2,13 +2,12 @@ package standalone
 
 import (
 	"log/slog"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
 
-	"dorisgo/bench"
 	sqlclient "dorisgo/client"
+	"dorisgo/internal/launch"
 )
 
 // logHook calls itself with each line of a log, on the goroutine that logs.
@@ -21,9 +20,7 @@ func (h logHook) Write(p []byte) (int, error) {
 
 // TestANewStandaloneLetsNobodyInBeforeItsBackend: a script that waits for SELECT 1 goes on to CREATE TABLE.
 func TestANewStandaloneLetsNobodyInBeforeItsBackend(t *testing.T) {
-	ports, err := bench.FreePorts(t.Context(), 1)
-	must(t, err)
-	port, err := strconv.Atoi(ports[0])
+	port, err := launch.FreePort(t.Context())
 	must(t, err)
 	logIn := func() error {
 		c, err := sqlclient.Connect(t.Context(), []sqlclient.Address{{Host: "127.0.0.1", Port: port, User: "root"}})

@@ -29,8 +29,8 @@ func installGalera(context.Context) (bench.Contender, error) {
 
 // startGalera starts three nodes with the settings of the single MariaDB. Clients use the last node.
 func startGalera(ctx context.Context, s *bench.Server, program string) error {
-	ports, err := bench.FreePorts(ctx, 12)
-	if err := errors.Join(err, s.DropRoot("mysql")); err != nil {
+	err := s.DropRoot("mysql")
+	if err != nil {
 		return err
 	}
 	s.Target.NeedsKey = true
@@ -42,8 +42,9 @@ func startGalera(ctx context.Context, s *bench.Server, program string) error {
 		return errors.Join(c.Exec("CREATE DATABASE IF NOT EXISTS joined"), c.Close()) // a node takes logins before it has joined
 	}
 	join := ""
-	for own := range slices.Chunk(ports, 4) {
-		dir, group := filepath.Join(s.Dir(), own[0]), loopback+own[1]
+	for range 3 {
+		port := s.FreePort(ctx)
+		dir, group := filepath.Join(s.Dir(), port), loopback+s.FreePort(ctx)
 		common := []string{"--no-defaults", "--datadir=" + dir, "--tmpdir=" + s.Dir()}
 		if join == "" {
 			err = s.Prepare(ctx, program, "mariadb-install-db", append(common, "--auth-root-authentication-method=normal", "--skip-test-db")...)
@@ -53,12 +54,12 @@ func startGalera(ctx context.Context, s *bench.Server, program string) error {
 		if err != nil {
 			return err
 		}
-		s.Target.Login = bench.Login{Addr: loopback + own[0], User: "root"}
+		s.Target.Login = bench.Login{Addr: loopback + port, User: "root"}
 		if err := s.Serve(ctx, syscall.SIGKILL, ready, program, slices.Concat(common, bench.MariaDBOptions, []string{
-			"--socket=" + dir + ".sock", "--port=" + own[0], "--binlog-format=ROW", "--innodb-autoinc-lock-mode=2",
+			"--socket=" + dir + ".sock", "--port=" + port, "--binlog-format=ROW", "--innodb-autoinc-lock-mode=2",
 			"--wsrep-on", "--wsrep-provider=" + galeraLibrary, "--wsrep-slave-threads=16",
-			"--wsrep-node-address=" + group, "--wsrep-cluster-address=gcomm://" + join, "--wsrep-sst-receive-address=" + loopback + own[3],
-			"--wsrep-provider-options=gmcast.listen_addr=tcp://" + group + ";ist.recv_addr=" + loopback + own[2],
+			"--wsrep-node-address=" + group, "--wsrep-cluster-address=gcomm://" + join, "--wsrep-sst-receive-address=" + loopback + s.FreePort(ctx),
+			"--wsrep-provider-options=gmcast.listen_addr=tcp://" + group + ";ist.recv_addr=" + loopback + s.FreePort(ctx),
 		})...); err != nil {
 			return err
 		}

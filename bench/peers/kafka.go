@@ -30,16 +30,12 @@ log.flush.interval.messages=1
 `
 
 func startKafka(ctx context.Context, s *bench.Server, installed string) error {
-	ports, err := bench.FreePorts(ctx, 2)
-	if err != nil {
-		return err
-	}
-	k, config := kafka{loopback + ports[0]}, filepath.Join(s.Dir(), "server.properties")
-	if err := os.WriteFile(config, fmt.Appendf(nil, kafkaConfig, k.addr, loopback+ports[1]), 0o600); err != nil {
+	k, config := kafka{loopback + s.FreePort(ctx)}, filepath.Join(s.Dir(), "server.properties")
+	if err := os.WriteFile(config, fmt.Appendf(nil, kafkaConfig, k.addr, loopback+s.FreePort(ctx)), 0o600); err != nil {
 		return err
 	}
 	jars := filepath.Join(installed, "*")
-	err = s.Prepare(ctx, "java", "java", "-cp", jars, "kafka.tools.StorageTool", "format", "--standalone", "--cluster-id", "dorisgoBenchAAAAAAAAAA", "--config", config)
+	err := s.Prepare(ctx, "java", "java", "-cp", jars, "kafka.tools.StorageTool", "format", "--standalone", "--cluster-id", "dorisgoBenchAAAAAAAAAA", "--config", config)
 	if err != nil {
 		return err
 	}

@@ -55,11 +55,7 @@ var metricSources = []*metricSource{{
 // startWith starts a program, given its flags for the address and for the data, and further ones.
 func startWith(program, address, data string, flags ...string) starter {
 	return func(ctx context.Context, s *bench.Server, installed string) error {
-		ports, err := bench.FreePorts(ctx, 1)
-		if err != nil {
-			return err
-		}
-		s.Target.HTTP = loopback + ports[0]
+		s.Target.HTTP = loopback + s.FreePort(ctx)
 		ready := func(ctx context.Context) error {
 			_, err := bench.Fetch(ctx, s.Target.HTTP, "/api/v1/query?query=1", "")
 			return err

@@ -31,11 +31,7 @@ w.stdout.level=ERROR
 
 func startQuestDB(commitMode string) starter {
 	return func(ctx context.Context, s *bench.Server, installed string) error {
-		ports, err := bench.FreePorts(ctx, 1)
-		if err != nil {
-			return err
-		}
-		q, conf := questDB{loopback + ports[0]}, filepath.Join(s.Dir(), "conf")
+		q, conf := questDB{loopback + s.FreePort(ctx)}, filepath.Join(s.Dir(), "conf")
 		if err := os.Mkdir(conf, 0o700); err != nil {
 			return err
 		}

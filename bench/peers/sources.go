@@ -60,16 +60,13 @@ var clickHouse = &server{name: "ClickHouse 26.11", install: added(startClickHous
 var clickHouseServer string
 
 func startClickHouse(ctx context.Context, s *bench.Server, installed string) error {
-	ports, err := bench.FreePorts(ctx, 1)
-	if err != nil {
-		return err
-	}
-	s.Target.HTTP = loopback + ports[0]
+	port := s.FreePort(ctx)
+	s.Target.HTTP = loopback + port
 	ready := func(ctx context.Context) error {
 		_, err := bench.Fetch(ctx, s.Target.HTTP, "/", "SELECT 1")
 		return err
 	}
-	return s.Serve(ctx, syscall.SIGKILL, ready, filepath.Join(installed, "bin", "python"), "-c", clickHouseServer, ports[0])
+	return s.Serve(ctx, syscall.SIGKILL, ready, filepath.Join(installed, "bin", "python"), "-c", clickHouseServer, port)
 }
 
 // connection is a client of a running source. One goroutine may write while another asks.
