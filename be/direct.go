@@ -6,8 +6,6 @@ import (
 	"io"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"dorisgo/be/directwrite"
 	"dorisgo/be/streamload"
 	"dorisgo/direct"
@@ -56,7 +54,7 @@ func (n *Node) WriteDirect(ctx context.Context, h *bepb.DirectHead, body io.Read
 }
 
 // serveSmallDirect runs a direct write that a frontend passes on in one message.
-func (n *Node) serveSmallDirect(ctx context.Context, r *bepb.DirectWriteRequest) (proto.Message, error) {
+func (n *Node) serveSmallDirect(ctx context.Context, r *bepb.DirectWriteRequest) (*bepb.DirectReply, error) {
 	if r.TimeoutMs > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, time.Duration(r.TimeoutMs)*time.Millisecond)

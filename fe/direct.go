@@ -20,10 +20,9 @@ import (
 // EnsureTable implements fepb.FrontendServer.
 func (s server) EnsureTable(ctx context.Context, r *fepb.EnsureTableRequest) (*fepb.EnsureTableReply, error) {
 	if _, ready := s.n.Raft.Ready(); !ready {
-		return nil, doriserr.ToStatus(peer.NotLeaderError(s.n.changer.leaderAddr()))
+		return nil, peer.NotLeaderError(s.n.changer.leaderAddr())
 	}
-	reply, err := s.n.autoTables.Ensure(ctx, r)
-	return reply, doriserr.ToStatus(err)
+	return s.n.autoTables.Ensure(ctx, r)
 }
 
 // Direct is what the node does for direct writes: it checks the login, and passes the body on.

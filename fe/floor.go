@@ -109,7 +109,7 @@ func (n *Node) reportOlder(nodes []string) {
 // WatchCatalog implements fepb.FrontendServer. Backends of earlier releases get their catalog from frontends of their own.
 func (s server) WatchCatalog(r *fepb.WatchCatalogRequest, stream fepb.Frontend_WatchCatalogServer) error {
 	if s.n.Raft.BelowFloor() {
-		return doriserr.ToStatus(peer.NotLeaderError(""))
+		return peer.NotLeaderError("")
 	}
 	return s.Server.WatchCatalog(r, stream)
 }

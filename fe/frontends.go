@@ -23,16 +23,15 @@ type server struct {
 // Show implements fepb.FrontendServer.
 func (s server) Show(ctx context.Context, r *fepb.ShowRequest) (*fepb.ShowReply, error) {
 	if _, ready := s.n.Raft.Ready(); !ready {
-		return nil, doriserr.ToStatus(peer.NotLeaderError(s.n.changer.leaderAddr()))
+		return nil, peer.NotLeaderError(s.n.changer.leaderAddr())
 	}
-	reply, err := s.n.Exec.RunForwarded(ctx, r)
-	return reply, doriserr.ToStatus(err)
+	return s.n.Exec.RunForwarded(ctx, r)
 }
 
 // MayStop implements fepb.FrontendServer.
 func (s server) MayStop(_ context.Context, r *fepb.MayStopRequest) (*fepb.MayStopReply, error) {
 	if _, ready := s.n.Raft.Ready(); !ready {
-		return nil, doriserr.ToStatus(peer.NotLeaderError(s.n.changer.leaderAddr()))
+		return nil, peer.NotLeaderError(s.n.changer.leaderAddr())
 	}
 	beats, health := s.n.Reports.LastBeats(), s.n.router.Health()
 	up := func(b *meta.Backend) bool { return health.Answers(b) && !beats[b.ID].Stopping }
@@ -42,7 +41,7 @@ func (s server) MayStop(_ context.Context, r *fepb.MayStopRequest) (*fepb.MaySto
 // Replaceable implements fepb.FrontendServer.
 func (s server) Replaceable(_ context.Context, r *fepb.ReplaceableRequest) (*fepb.ReplaceableReply, error) {
 	if _, ready := s.n.Raft.Ready(); !ready {
-		return nil, doriserr.ToStatus(peer.NotLeaderError(s.n.changer.leaderAddr()))
+		return nil, peer.NotLeaderError(s.n.changer.leaderAddr())
 	}
 	return &fepb.ReplaceableReply{TabletIds: meta.CopyOf(s.n.Raft).Replaceable(r.BackendId)}, nil
 }
@@ -60,16 +59,15 @@ func (s server) SlowQueries(_ context.Context, r *fepb.SlowQueriesRequest) (*fep
 // Kill implements fepb.FrontendServer.
 func (s server) Kill(_ context.Context, r *fepb.KillRequest) (*fepb.KillReply, error) {
 	found, err := s.n.facts.Kill(r)
-	return &fepb.KillReply{Found: found}, doriserr.ToStatus(err)
+	return &fepb.KillReply{Found: found}, err
 }
 
 // Redirect implements fepb.FrontendServer.
 func (s server) Redirect(ctx context.Context, r *fepb.RedirectRequest) (*fepb.RedirectReply, error) {
 	if s.n.http == nil || s.n.readiness.ready() != nil {
-		return nil, doriserr.ToStatus(doriserr.New(doriserr.NotAdmitted, "this frontend does not serve HTTP"))
+		return nil, doriserr.New(doriserr.NotAdmitted, "this frontend does not serve HTTP")
 	}
-	reply, err := fehttp.Redirect(ctx, s.n.http.Handler, r)
-	return reply, doriserr.ToStatus(err)
+	return fehttp.Redirect(ctx, s.n.http.Handler, r)
 }
 
 // otherFrontends are the other frontends for exec.

@@ -17,20 +17,20 @@ func (s *Server) UseRepository(ctx context.Context, q *bepb.RepositoryRequest) (
 		reply, err = r.Do(ctx, q)
 		return err
 	})
-	return reply, doriserr.ToStatus(err)
+	return reply, err
 }
 
 // SaveTablets implements bepb.BackendServer.
 func (s *Server) SaveTablets(q *bepb.SaveTabletsRequest, stream bepb.Backend_SaveTabletsServer) error {
-	return doriserr.ToStatus(s.withRepository(q.Repository, func(r backup.Repository) error {
+	return s.withRepository(q.Repository, func(r backup.Repository) error {
 		return r.Save(stream.Context(), s.Engine, s.Uploads, q.Tablets, stream.Send)
-	}))
+	})
 }
 
 // RestoreTablet implements bepb.BackendServer.
 func (s *Server) RestoreTablet(ctx context.Context, q *bepb.RestoreTabletRequest) (*bepb.RestoreTabletReply, error) {
 	err := s.withRepository(q.Repository, func(r backup.Repository) error { return r.Restore(ctx, s.Engine, q) })
-	return &bepb.RestoreTabletReply{}, doriserr.ToStatus(err)
+	return &bepb.RestoreTabletReply{}, err
 }
 
 func (s *Server) withRepository(at *bepb.RepositoryAddress, use func(backup.Repository) error) (err error) {

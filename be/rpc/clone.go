@@ -26,15 +26,14 @@ const (
 // answered at once.
 func (s *Server) CloneTablet(ctx context.Context, r *bepb.CloneTabletRequest) (*bepb.CloneTabletReply, error) {
 	if err := s.fence.check(r.MetaEpoch, r.Term); err != nil {
-		return nil, doriserr.ToStatus(err)
+		return nil, err
 	}
 	reply, err := s.clone(ctx, r)
 	if err != nil && r.Alone {
-		err = fmt.Errorf("tablet %d has no complete replica to clone from, and this one cannot repair itself: %w", r.GetReplica().GetTabletId(), err)
-		return nil, doriserr.ToStatus(err)
+		return nil, fmt.Errorf("tablet %d has no complete replica to clone from, and this one cannot repair itself: %w", r.GetReplica().GetTabletId(), err)
 	}
 	if err != nil {
-		return nil, doriserr.ToStatus(fmt.Errorf("tablet %d cannot be cloned from backend %d: %w", r.GetReplica().GetTabletId(), r.SourceId, err))
+		return nil, fmt.Errorf("tablet %d cannot be cloned from backend %d: %w", r.GetReplica().GetTabletId(), r.SourceId, err)
 	}
 	return reply, nil
 }
@@ -169,21 +168,8 @@ func (f *fetchReader) end() error {
 }
 
 // FetchTablet implements bepb.BackendServer.
-func (s *Server) FetchTablet(r *bepb.FetchTabletRequest, stream bepb.Backend_FetchTabletServer) error {
-	return doriserr.ToStatus(s.fetch(stream.Context(), r, stream.Send))
-}
-
-// awaitVersion gives a source sourceWait to publish a version. It is no error if that time passes.
-func (s *Server) awaitVersion(ctx context.Context, partitionID, version int64) error {
-	wait, cancel := context.WithTimeout(ctx, sourceWait)
-	defer cancel()
-	if err := s.Engine.WaitPublished(wait, partitionID, version); err != nil && wait.Err() == nil {
-		return err
-	}
-	return nil
-}
-
-func (s *Server) fetch(ctx context.Context, r *bepb.FetchTabletRequest, send func(*bepb.FetchTabletChunk) error) (err error) {
+func (s *Server) FetchTablet(r *bepb.FetchTabletRequest, stream bepb.Backend_FetchTabletServer) (err error) {
+	ctx := stream.Context()
 	if err := s.awaitVersion(ctx, r.PartitionId, r.Version); err != nil {
 		return err
 	}
@@ -196,13 +182,23 @@ func (s *Server) fetch(ctx context.Context, r *bepb.FetchTabletRequest, send fun
 	for _, rs := range src.Rowsets {
 		plan.Rowsets = append(plan.Rowsets, &bepb.FetchRowset{Record: rs.Record, Columns: rs.Columns, Bytes: rs.Bytes, Sorted: rs.Sorted})
 	}
-	if err := send(&bepb.FetchTabletChunk{Plan: plan}); err != nil {
+	if err := stream.Send(&bepb.FetchTabletChunk{Plan: plan}); err != nil {
 		return err
 	}
 	for i := range src.Rowsets {
-		if err := sendRowset(ctx, src, i, send); err != nil {
+		if err := sendRowset(ctx, src, i, stream.Send); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// awaitVersion gives a source sourceWait to publish a version. It is no error if that time passes.
+func (s *Server) awaitVersion(ctx context.Context, partitionID, version int64) error {
+	wait, cancel := context.WithTimeout(ctx, sourceWait)
+	defer cancel()
+	if err := s.Engine.WaitPublished(wait, partitionID, version); err != nil && wait.Err() == nil {
+		return err
 	}
 	return nil
 }

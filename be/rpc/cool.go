@@ -14,7 +14,7 @@ import (
 // CoolTablet implements bepb.BackendServer.
 func (s *Server) CoolTablet(ctx context.Context, r *bepb.CoolTabletRequest) (*bepb.CoolTabletReply, error) {
 	if err := s.fence.check(r.MetaEpoch, r.Term); err != nil {
-		return nil, doriserr.ToStatus(err)
+		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -38,7 +38,7 @@ func (s *Server) CoolTablet(ctx context.Context, r *bepb.CoolTabletRequest) (*be
 	})
 	return &bepb.CoolTabletReply{
 		Id: state.ID, Through: state.Through, Bytes: state.Bytes, Warm: state.Warm, Weight: state.Weight, Debt: int32(state.Debt), Census: &census,
-	}, doriserr.ToStatus(err)
+	}, err
 }
 
 func (s *Server) adopt(ctx context.Context, r *bepb.CoolTabletRequest, replica storage.TabletReplica) error {
@@ -55,6 +55,5 @@ func (s *Server) UseResource(ctx context.Context, r *bepb.ResourceRequest) (*bep
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.Stopping, cancel)()
-	reply, err := s.Resource(ctx, r)
-	return reply, doriserr.ToStatus(err)
+	return s.Resource(ctx, r)
 }

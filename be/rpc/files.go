@@ -3,13 +3,12 @@ package rpc
 import (
 	"context"
 
-	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 )
 
 // PinFiles implements bepb.BackendServer.
 func (s *Server) PinFiles(q *bepb.PinFilesRequest, stream bepb.Backend_PinFilesServer) error {
-	return doriserr.ToStatus(s.Pins.Pin(stream.Context(), q, stream.Send))
+	return s.Pins.Pin(stream.Context(), q, stream.Send)
 }
 
 // RenewFiles implements bepb.BackendServer.

@@ -4,18 +4,12 @@ import (
 	"context"
 	"slices"
 
-	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 )
 
 // Partitions implements bepb.BackendServer. What it says of publishes is durable: others
 // are told to continue from there.
 func (s *Server) Partitions(ctx context.Context, r *bepb.PartitionsRequest) (*bepb.PartitionsReply, error) {
-	reply, err := s.partitions(ctx, r)
-	return reply, doriserr.ToStatus(err)
-}
-
-func (s *Server) partitions(ctx context.Context, r *bepb.PartitionsRequest) (*bepb.PartitionsReply, error) {
 	if err := s.fence.check(r.MetaEpoch, r.Term); err != nil {
 		return nil, err
 	}

@@ -12,8 +12,7 @@ import (
 
 // HasKeys implements bepb.BackendServer.
 func (s *Server) HasKeys(ctx context.Context, r *bepb.HasKeysRequest) (*bepb.HasKeysReply, error) {
-	reply, err := hasKeys(ctx, s.Engine, r)
-	return reply, doriserr.ToStatus(err)
+	return hasKeys(ctx, s.Engine, r)
 }
 
 // HasKeys asks a backend which keys have a row.

@@ -3,7 +3,6 @@ package rpc
 import (
 	"context"
 
-	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 )
 
@@ -11,11 +10,10 @@ import (
 
 // CheckJob implements bepb.BackendServer.
 func (s *Server) CheckJob(ctx context.Context, r *bepb.CheckJobRequest) (*bepb.KafkaTopic, error) {
-	topic, err := s.Kafka.CheckJob(ctx, r)
-	return topic, doriserr.ToStatus(err)
+	return s.Kafka.CheckJob(ctx, r)
 }
 
 // RunTask implements bepb.BackendServer.
 func (s *Server) RunTask(r *bepb.RoutineJob, stream bepb.Backend_RunTaskServer) error {
-	return doriserr.ToStatus(s.Kafka.RunTask(stream.Context(), r, stream.Send))
+	return s.Kafka.RunTask(stream.Context(), r, stream.Send)
 }

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"sync"
 
-	"google.golang.org/protobuf/proto"
-
 	"dorisgo/be/catalog"
 	"dorisgo/be/ingest"
 	"dorisgo/be/kafka"
@@ -114,35 +112,31 @@ func (s *Server) FenceBefore(metaEpoch, term uint64) {
 
 // CopyTablet implements bepb.BackendServer. The log, not the term, decides whether a copy counts.
 func (s *Server) CopyTablet(ctx context.Context, r *bepb.CopyTabletRequest) (*bepb.CopyTabletReply, error) {
-	return &bepb.CopyTabletReply{}, doriserr.ToStatus(s.Copy(ctx, r))
+	return &bepb.CopyTabletReply{}, s.Copy(ctx, r)
 }
 
 // BuildIndex implements bepb.BackendServer. It changes no row, so any leader may ask.
 func (s *Server) BuildIndex(ctx context.Context, r *bepb.BuildIndexRequest) (*bepb.BuildIndexReply, error) {
-	return &bepb.BuildIndexReply{}, doriserr.ToStatus(s.Index(ctx, r))
+	return &bepb.BuildIndexReply{}, s.Index(ctx, r)
 }
 
 // Purge implements bepb.BackendServer. It changes no row, so any frontend may ask.
 func (s *Server) Purge(ctx context.Context, r *bepb.PurgeRequest) (*bepb.PurgeReply, error) {
-	return &bepb.PurgeReply{}, doriserr.ToStatus(s.PurgeDisks(ctx, r))
+	return &bepb.PurgeReply{}, s.PurgeDisks(ctx, r)
 }
 
 // Register makes a server offer what s does.
 func (s *Server) Register(srv *peer.Server) {
 	bepb.RegisterBackendServer(srv, s)
-	peer.HandleMethod(srv, peer.BackendPingService, s.Status)
-	peer.HandleCalls(srv, writeService, func(ctx context.Context, r *bepb.WriteRowsetsRequest) (proto.Message, error) {
-		return s.store(ctx, r)
-	})
-	peer.HandleCalls(srv, peer.LookupService, func(ctx context.Context, r *bepb.LookupRequest) (proto.Message, error) {
+	peer.HandleCalls(srv, peer.BackendPingService, s.Status)
+	peer.HandleCalls(srv, writeService, s.store)
+	peer.HandleCalls(srv, peer.LookupService, func(ctx context.Context, r *bepb.LookupRequest) (*bepb.LookupReply, error) {
 		return s.Exec.Lookup(ctx, r)
 	})
-	peer.HandleCalls(srv, peer.FlushService, func(ctx context.Context, r *bepb.FlushRequest) (proto.Message, error) {
+	peer.HandleCalls(srv, peer.FlushService, func(ctx context.Context, r *bepb.FlushRequest) (*bepb.FlushReply, error) {
 		return &bepb.FlushReply{Empty: s.GroupCommit.Flush(ctx, r.TableId, r.Through)}, nil
 	})
-	peer.HandleCalls(srv, peer.PublishService, func(ctx context.Context, r *bepb.PublishRequest) (proto.Message, error) {
-		return s.Publish(ctx, r)
-	})
+	peer.HandleCalls(srv, peer.PublishService, s.Publish)
 }
 
 // WriteRowsets implements bepb.BackendServer.
@@ -158,7 +152,7 @@ func (s *Server) WriteRowsets(stream bepb.Backend_WriteRowsetsServer) error {
 		}
 		reply, err := s.store(stream.Context(), r)
 		if err != nil {
-			return doriserr.ToStatus(err)
+			return err
 		}
 		if reply.SlowDownUs > all.SlowDownUs {
 			all.SlowDownUs, all.BacklogUs = reply.SlowDownUs, reply.BacklogUs
@@ -202,9 +196,9 @@ func (s *Server) publish(ctx context.Context, v *bepb.PublishVersion) ([]storage
 // Query implements bepb.BackendServer.
 func (s *Server) Query(r *bepb.QueryRequest, stream bepb.Backend_QueryServer) error {
 	if r.Outfile != nil {
-		return doriserr.ToStatus(s.Files.Export(stream.Context(), r, s.Exec.Query, stream.Send))
+		return s.Files.Export(stream.Context(), r, s.Exec.Query, stream.Send)
 	}
-	return doriserr.ToStatus(s.Exec.Query(stream.Context(), r, stream.Send))
+	return s.Exec.Query(stream.Context(), r, stream.Send)
 }
 
 // Cost implements bepb.BackendServer.
@@ -240,7 +234,7 @@ func (s *Server) Status(_ context.Context, r *bepb.StatusRequest) (*bepb.StatusR
 func (s *Server) Groups(_ context.Context, r *bepb.GroupsRequest) (*bepb.GroupsReply, error) {
 	list, known := s.GroupCommit.Progress(r.TableId, r.TokenKey)
 	if !known {
-		return nil, doriserr.ToStatus(doriserr.New(doriserr.NotAdmitted, "it is still reading its WALs"))
+		return nil, doriserr.New(doriserr.NotAdmitted, "it is still reading its WALs")
 	}
 	reply := &bepb.GroupsReply{}
 	for _, p := range list {
@@ -258,7 +252,7 @@ func (s *Server) Groups(_ context.Context, r *bepb.GroupsRequest) (*bepb.GroupsR
 
 // AwaitCatalog implements bepb.BackendServer.
 func (s *Server) AwaitCatalog(ctx context.Context, r *bepb.AwaitCatalogRequest) (*bepb.AwaitCatalogReply, error) {
-	return &bepb.AwaitCatalogReply{}, doriserr.ToStatus(s.Catalog.Wait(ctx, r.Index))
+	return &bepb.AwaitCatalogReply{}, s.Catalog.Wait(ctx, r.Index)
 }
 
 // Seal implements bepb.BackendServer. An early seal is harmless, whoever asks for it.
@@ -273,17 +267,17 @@ func (s *Server) Seal(_ context.Context, r *bepb.SealRequest) (*bepb.SealReply, 
 
 // Insert implements bepb.BackendServer.
 func (s *Server) Insert(stream bepb.Backend_InsertServer) error {
-	return doriserr.ToStatus(s.ServeInsert(stream))
+	return s.ServeInsert(stream)
 }
 
 // LoadData implements bepb.BackendServer.
 func (s *Server) LoadData(stream bepb.Backend_LoadDataServer) error {
-	return doriserr.ToStatus(s.ServeLoadData(stream))
+	return s.ServeLoadData(stream)
 }
 
 // DirectWrite implements bepb.BackendServer.
 func (s *Server) DirectWrite(stream bepb.Backend_DirectWriteServer) error {
-	return doriserr.ToStatus(s.ServeDirect(stream))
+	return s.ServeDirect(stream)
 }
 
 // recordsAtOnce is how many records go in one message.
@@ -293,7 +287,7 @@ const recordsAtOnce = 256
 func (s *Server) StreamLoads(r *bepb.StreamLoadsRequest, stream bepb.Backend_StreamLoadsServer) error {
 	records, err := s.History.Find(r)
 	if err != nil {
-		return doriserr.ToStatus(err)
+		return err
 	}
 	for part := range slices.Chunk(records, recordsAtOnce) {
 		if err := stream.Send(&bepb.StreamLoadsReply{Records: part}); err != nil {

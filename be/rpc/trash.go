@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 )
 
@@ -13,7 +12,7 @@ func (s *Server) Trash(ctx context.Context, r *bepb.TrashRequest) (*bepb.TrashRe
 	if r.Clean {
 		s.Logger.Warn("an administrator empties the trash")
 		if err := s.Engine.EmptyTrash(ctx); err != nil {
-			return nil, doriserr.ToStatus(err)
+			return nil, err
 		}
 	}
 	reply := &bepb.TrashReply{}

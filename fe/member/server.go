@@ -19,7 +19,7 @@ type Server struct {
 func (m *Members) Offer(srv *peer.Server) {
 	s := &Server{m: m}
 	fepb.RegisterMembershipServer(srv, s)
-	peer.HandleMethod(srv, peer.FrontendPingService, s.Status)
+	peer.HandleCalls(srv, peer.FrontendPingService, s.Status)
 }
 
 // Status implements fepb.MembershipServer.
@@ -48,9 +48,9 @@ func (s *Server) Status(_ context.Context, r *fepb.StatusRequest) (*fepb.StatusR
 // Promise implements fepb.MembershipServer.
 func (s *Server) Promise(_ context.Context, r *fepb.PromiseRequest) (*fepb.PromiseReply, error) {
 	if r.ClusterId == "" || r.Founder == "" {
-		return nil, doriserr.ToStatus(doriserr.New(doriserr.Internal, "a promise needs a cluster and its founder"))
+		return nil, doriserr.New(doriserr.Internal, "a promise needs a cluster and its founder")
 	}
-	return &fepb.PromiseReply{}, doriserr.ToStatus(s.m.cfg.Node.Promise(r.ClusterId, r.Founder))
+	return &fepb.PromiseReply{}, s.m.cfg.Node.Promise(r.ClusterId, r.Founder)
 }
 
 // Join implements fepb.MembershipServer. The frontend's address is in the log before
@@ -59,19 +59,19 @@ func (s *Server) Join(ctx context.Context, r *fepb.JoinRequest) (*fepb.JoinReply
 	node := s.m.cfg.Node
 	f, err := meta.DecodeFrontend(r.Frontend)
 	if err != nil {
-		return nil, doriserr.ToStatus(doriserr.Wrap(doriserr.Internal, err, "cannot read who joins"))
+		return nil, doriserr.Wrap(doriserr.Internal, err, "cannot read who joins")
 	}
 	if is := node.Membership(); is.Cluster != r.ClusterId {
-		return nil, doriserr.ToStatus(doriserr.New(doriserr.Conflict, "this is cluster %s, not %s", is.Cluster, r.ClusterId))
+		return nil, doriserr.New(doriserr.Conflict, "this is cluster %s, not %s", is.Cluster, r.ClusterId)
 	}
 	if _, ready := node.Ready(); !ready {
-		return nil, doriserr.ToStatus(peer.NotLeaderError(s.m.LeaderAddr()))
+		return nil, peer.NotLeaderError(s.m.LeaderAddr())
 	}
 	var known *meta.Frontend
 	node.View(func(st *meta.State) { known = st.Frontend(f.ID) })
 	if known == nil || known.RaftAddr != f.RaftAddr {
 		if _, err := node.Propose(ctx, &meta.RegisterFrontend{Frontend: *f}); err != nil {
-			return nil, doriserr.ToStatus(err)
+			return nil, err
 		}
 	}
 	for _, m := range node.Members() {
@@ -79,5 +79,5 @@ func (s *Server) Join(ctx context.Context, r *fepb.JoinRequest) (*fepb.JoinReply
 			return &fepb.JoinReply{}, nil
 		}
 	}
-	return &fepb.JoinReply{}, doriserr.ToStatus(node.AddNonvoter(ctx, f.ID))
+	return &fepb.JoinReply{}, node.AddNonvoter(ctx, f.ID)
 }

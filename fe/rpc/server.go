@@ -112,12 +112,12 @@ func New(cfg Config) *Server {
 // Offer makes a server offer the Frontend service; all is s, or embeds it.
 func (s *Server) Offer(srv *peer.Server, all fepb.FrontendServer) {
 	fepb.RegisterFrontendServer(srv, all)
-	peer.HandleMethod(srv, peer.RegisterService, s.Register)
-	peer.HandleMethod(srv, fepb.Frontend_Begin_FullMethodName, s.Begin)
-	peer.HandleMethod(srv, fepb.Frontend_Commit_FullMethodName, s.Commit)
-	peer.HandleMethod(srv, fepb.Frontend_ReadIndex_FullMethodName, s.ReadIndex)
-	peer.HandleMethod(srv, fepb.Frontend_TakeIDs_FullMethodName, s.TakeIDs)
-	peer.HandleMethod(srv, fepb.Frontend_CheckToken_FullMethodName, s.CheckToken)
+	peer.HandleCalls(srv, peer.RegisterService, s.Register)
+	peer.HandleCalls(srv, fepb.Frontend_Begin_FullMethodName, s.Begin)
+	peer.HandleCalls(srv, fepb.Frontend_Commit_FullMethodName, s.Commit)
+	peer.HandleCalls(srv, fepb.Frontend_ReadIndex_FullMethodName, s.ReadIndex)
+	peer.HandleCalls(srv, fepb.Frontend_TakeIDs_FullMethodName, s.TakeIDs)
+	peer.HandleCalls(srv, fepb.Frontend_CheckToken_FullMethodName, s.CheckToken)
 }
 
 // TakeIDs implements fepb.FrontendServer.
@@ -126,12 +126,12 @@ func (s *Server) TakeIDs(ctx context.Context, r *fepb.TakeIDsRequest) (*fepb.Tak
 	return reply, s.fail(err)
 }
 
-// fail is an error for the wire, or nil; an FE that does not lead names the leader.
+// fail returns err, but an FE that does not lead names the leader.
 func (s *Server) fail(err error) error {
 	if doriserr.Is(err, doriserr.NotLeader) {
 		return s.notLeader()
 	}
-	return doriserr.ToStatus(err)
+	return err
 }
 
 // notLeader names the leader, unless that is this FE, which is not sure of it.
@@ -140,7 +140,7 @@ func (s *Server) notLeader() error {
 	if !s.node.IsLeader() {
 		addr = s.cfg.LeaderAddr()
 	}
-	return doriserr.ToStatus(peer.NotLeaderError(addr))
+	return peer.NotLeaderError(addr)
 }
 
 // lead refuses what only the leader may answer. An FE that was elected and has
@@ -571,7 +571,10 @@ func (s *Server) Change(ctx context.Context, r *fepb.ChangeRequest) (*fepb.Chang
 		return nil, s.fail(err)
 	}
 	b, err := meta.EncodeResult(&res)
-	return &fepb.ChangeReply{Result: b}, err
+	if err != nil {
+		return nil, doriserr.Wrap(doriserr.Unknown, err, "cannot send the outcome of %s", meta.CommandName(c))
+	}
+	return &fepb.ChangeReply{Result: b}, nil
 }
 
 // StateHash implements fepb.FrontendServer.

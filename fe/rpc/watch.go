@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"dorisgo/doriserr"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 )
@@ -45,7 +44,7 @@ func (s *Server) WatchCatalog(r *fepb.WatchCatalogRequest, stream fepb.Frontend_
 			// A sick or leaderless FE may be cut off from the log, so the BE should get its
 			// catalog elsewhere. A sound FE sends an empty event as a heartbeat.
 			if s.node.Leader() == "" || s.cfg.Unfit != nil && s.cfg.Unfit() != nil {
-				return doriserr.ToStatus(peer.NotLeaderError(""))
+				return peer.NotLeaderError("")
 			}
 			if err := stream.Send(&fepb.CatalogEvent{Index: at}); err != nil {
 				return err

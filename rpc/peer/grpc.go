@@ -1,10 +1,14 @@
 package peer
 
 import (
+	"context"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
+	"google.golang.org/grpc/status"
+
+	"dorisgo/doriserr"
 )
 
 // maxMessage bounds one message between nodes: a rowset of one tablet, or a
@@ -22,6 +26,10 @@ func newGRPC() *grpc.Server {
 		grpc.InitialConnWindowSize(8<<20),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: 10 * time.Second, Timeout: 5 * time.Second}),
+		grpc.UnaryInterceptor(func(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+			reply, err := next(ctx, request)
+			return reply, toStatus(err)
+		}),
 		grpc.StreamInterceptor(func(srv any, ss grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
 			// Taken waits for it.
 			if info.IsServerStream {
@@ -29,7 +37,15 @@ func newGRPC() *grpc.Server {
 					return err
 				}
 			}
-			return next(srv, ss)
+			return toStatus(next(srv, ss))
 		}),
 	)
+}
+
+// toStatus sends the error of any handler with its kind. gRPC's own errors, such as that of a broken stream, stay as they are.
+func toStatus(err error) error {
+	if _, own := err.(interface{ GRPCStatus() *status.Status }); own { //nolint:errorlint // one that is wrapped has got a kind
+		return err
+	}
+	return doriserr.ToStatus(err)
 }

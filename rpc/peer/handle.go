@@ -75,7 +75,7 @@ func AnswerAll[R proto.Message](requests []*Request[R], answer func(i int) (prot
 
 func appendAnswer(b []byte, id uint64, reply proto.Message, err error) ([]byte, error) {
 	if err != nil {
-		s, _ := status.FromError(doriserr.ToStatus(err))
+		s, _ := status.FromError(toStatus(err))
 		return proto.MarshalOptions{}.MarshalAppend(binary.LittleEndian.AppendUint64(append(b, callFailed), id), s.Proto())
 	}
 	b = binary.LittleEndian.AppendUint64(append(b, callDone), id)
@@ -91,7 +91,7 @@ func appendAnswer(b []byte, id uint64, reply proto.Message, err error) ([]byte, 
 func HandleCalls[M any, R interface {
 	*M
 	proto.Message
-}](s *Server, service string, handle func(context.Context, R) (proto.Message, error)) {
+}, P proto.Message](s *Server, service string, handle func(context.Context, R) (P, error)) {
 	s.HandleMessages(service, func(m *Messages, stop <-chan struct{}) {
 		w := workers{work: make(chan func()), keep: make(chan struct{}, keepWorkers)}
 		defer w.stop()
@@ -101,17 +101,6 @@ func HandleCalls[M any, R interface {
 				w.run(func() { r.Answer(handle(ctx, r.Message)) })
 			}
 		})
-	})
-}
-
-// HandleMethod is HandleCalls for a method that returns its errors as gRPC wants them.
-func HandleMethod[M any, R interface {
-	*M
-	proto.Message
-}, P proto.Message](s *Server, service string, method func(context.Context, R) (P, error)) {
-	HandleCalls(s, service, func(ctx context.Context, r R) (proto.Message, error) {
-		reply, err := method(ctx, r)
-		return reply, doriserr.FromStatus(err)
 	})
 }
 

@@ -78,7 +78,7 @@ func cluster(t *testing.T, run func(t *testing.T, l *Leader, fes []*frontend), a
 			fe := &frontend{answer: answer}
 			srv := NewServer(being("", Identity{UUID: addrs[i], Cluster: "c", MetaEpoch: 1}))
 			fepb.RegisterFrontendServer(srv, fe)
-			HandleMethod(srv, fepb.Frontend_Begin_FullMethodName, fe.Begin)
+			HandleCalls(srv, fepb.Frontend_Begin_FullMethodName, fe.Begin)
 			fepb.RegisterMembershipServer(srv, fe)
 			listener := pipes.Listen(addrs[i])
 			wg.Go(func() {
