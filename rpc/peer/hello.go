@@ -53,10 +53,15 @@ const (
 	// noAnswer is all that a dialer with another token can know.
 	noAnswer  = "the node there hung up without an answer: set cluster_token alike on every node"
 	rightPort = "a frontend takes calls on rpc_port, a backend on be_port"
-	// noService is how DialRelay recognizes a backend of 0.8.0, so the text must stay.
-	noService = "there is no service %q on that port"
 	noTLS     = "the cluster encrypts all connections between nodes, and this node does not: start a newer build"
 )
+
+// noServiceError refuses a hello for the service of that name. A node of 0.8.0 sends only this text, so it must stay.
+type noServiceError string
+
+func (e noServiceError) Error() string {
+	return fmt.Sprintf("there is no service %q on that port: %s", string(e), rightPort)
+}
 
 // hello is what the dialer says.
 type hello struct {
@@ -116,7 +121,7 @@ func (h *hello) answer(there Identity, serves func(service string) bool) (w welc
 		w.Outdated = true
 		w.Refused = fmt.Sprintf("this node knows the metadata's epoch %d, the one there epoch %d: start this one again, so that it registers", h.MetaEpoch, there.MetaEpoch)
 	case !serves(h.Service):
-		w.Refused = fmt.Sprintf(noService+": %s", h.Service, rightPort)
+		w.Refused = noServiceError(h.Service).Error()
 	}
 	return w
 }
@@ -258,6 +263,8 @@ func (s *Self) clientHandshake(conn net.Conn, to service) (*welcome, error) {
 		return nil, doriserr.New(doriserr.NoPrivilege, "%q: %s", to.Addr, badToken)
 	case w.OtherCluster:
 		return nil, doriserr.New(doriserr.NoPrivilege, "%q: %s", to.Addr, w.Refused)
+	case w.Refused == noServiceError(to.name).Error():
+		return nil, doriserr.Wrap(doriserr.NoBackend, noServiceError(to.name), "cannot open a connection to %q", to.Addr)
 	case w.Refused != "":
 		if w.Outdated {
 			s.outdated.Store(true)

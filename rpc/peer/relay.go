@@ -2,9 +2,8 @@ package peer
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"net"
-	"strings"
 )
 
 // relayService carries the HTTP requests that a node passes on to a backend, which therefore are encrypted and
@@ -27,7 +26,7 @@ func (sharedListener) Close() error { return nil }
 // public, its address for clients.
 func (p *Pool) DialRelay(ctx context.Context, n Node, public string) (net.Conn, error) {
 	conn, _, err := p.self.dial(ctx, service{n, relayService}, p.connector(n))
-	if err == nil || !strings.Contains(err.Error(), fmt.Sprintf(noService, relayService)) {
+	if !errors.Is(err, noServiceError(relayService)) {
 		return conn, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialTime)
