@@ -133,9 +133,6 @@ func (n *Node) status() *fepb.HeartbeatRequest {
 		BackendId: n.ID, BootEpoch: n.Epoch, WallMs: time.Now().UnixMilli(), Counted: n.counted.Load(), Findings: n.findings(),
 		Stopping: n.inflight.Closed(), Leaving: n.leaving.asked.Load(), LogMark: n.logMarks.get().Proto(), Site: n.cfg.Site,
 	}
-	for _, c := range n.WALs.Counts() {
-		r.WalFiles += int64(c)
-	}
 	n.addUsage(r)
 	return r
 }

@@ -52,7 +52,7 @@ type object struct {
 }
 
 // sentTables has, by id, the states of tables that one stream has sent. The next change of such a table leaves out
-// the partitions that are the same. It is nil for a BE that needs whole tables.
+// the partitions that are the same.
 type sentTables map[int64]*meta.Table
 
 // maxDropped is how many dropped objects are remembered. A BE that misses more changes
@@ -105,9 +105,7 @@ func (f *feed) since(index uint64, sent sentTables, view func(func(*meta.State))
 
 func (sent sentTables) add(ev *fepb.CatalogEvent, t *meta.Table, o *object) (err error) {
 	old := sent[t.ID]
-	if sent != nil {
-		sent[t.ID] = t
-	}
+	sent[t.ID] = t
 	if old != nil {
 		c := t.ChangeSince(old)
 		rest, err := meta.EncodeTable(c.Table)

@@ -16,10 +16,7 @@ func (s *Server) WatchCatalog(r *fepb.WatchCatalogRequest, stream fepb.Frontend_
 	}
 	ticks := time.Tick(time.Second)
 	at := r.From
-	var sent sentTables
-	if r.TakesChanges {
-		sent = sentTables{}
-	}
+	sent := sentTables{}
 	for first := true; ; first = false {
 		changed := s.node.CatalogChanged()
 		ev, err := s.feed.since(at, sent, s.node.View)

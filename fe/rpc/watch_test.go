@@ -253,7 +253,7 @@ func TestTheCopyContinuesElsewhere(t *testing.T) {
 	index := n.AppliedIndex()
 	apply := func(f *feed, c *catalog.Catalog, from uint64) *fepb.CatalogEvent {
 		t.Helper()
-		ev, err := f.since(from, nil, n.View)
+		ev, err := f.since(from, sentTables{}, n.View)
 		if err == nil && ev != nil {
 			err = c.Apply(ev)
 		}
@@ -303,38 +303,36 @@ func TestTheCopyContinuesElsewhere(t *testing.T) {
 	}
 }
 
-// A backend of 0.7.0 takes no changes, and gets the whole table.
 func TestANewPartitionTravelsAlone(t *testing.T) {
-	for _, sent := range []sentTables{nil, {}} {
-		n, f, c := newNode(t), &feed{}, catalog.New()
-		be := n.do(&meta.RegisterBackend{UUID: "u", Host: "h"}).ID
-		n.do(&meta.CreateDatabase{Name: "d0"})
-		days := table("t0", be)
-		day := func(i int) *meta.Partition {
-			p := *days.Partitions[0]
-			p.Name, p.Lower.Key, p.Upper.Key = fmt.Sprint("p", i), fmt.Sprintf("%05d", i), fmt.Sprintf("%05d", i+1)
-			return &p
+	sent := sentTables{}
+	n, f, c := newNode(t), &feed{}, catalog.New()
+	be := n.do(&meta.RegisterBackend{UUID: "u", Host: "h"}).ID
+	n.do(&meta.CreateDatabase{Name: "d0"})
+	days := table("t0", be)
+	day := func(i int) *meta.Partition {
+		p := *days.Partitions[0]
+		p.Name, p.Lower.Key, p.Upper.Key = fmt.Sprint("p", i), fmt.Sprintf("%05d", i), fmt.Sprintf("%05d", i+1)
+		return &p
+	}
+	days.Partitioning, days.Partitions = meta.Partitioning{Kind: meta.ByRange, Columns: []int{0}}, []*meta.Partition{day(0)}
+	for i := range 500 {
+		days.Partitions = append(days.Partitions, day(2+i))
+	}
+	id := n.do(&meta.CreateTable{DB: "d0", Table: days}).ID
+	for i, command := range []meta.Command{
+		&meta.SetGlobalVar{Name: "v0", Value: "1"},
+		&meta.AddPartitions{TableID: id, Partitions: []*meta.Partition{day(1)}},
+		&meta.DropPartitions{TableID: id, Names: []string{"p7"}},
+		&meta.DropPartitions{TableID: id, Names: []string{"p9"}, Force: true},
+	} {
+		n.do(command)
+		at, _ := c.Index()
+		ev, err := f.since(at, sent, n.View)
+		if err := cmp.Or(err, c.Apply(ev)); err != nil {
+			t.Fatal(err)
 		}
-		days.Partitioning, days.Partitions = meta.Partitioning{Kind: meta.ByRange, Columns: []int{0}}, []*meta.Partition{day(0)}
-		for i := range 500 {
-			days.Partitions = append(days.Partitions, day(2+i))
-		}
-		id := n.do(&meta.CreateTable{DB: "d0", Table: days}).ID
-		for i, command := range []meta.Command{
-			&meta.SetGlobalVar{Name: "v0", Value: "1"},
-			&meta.AddPartitions{TableID: id, Partitions: []*meta.Partition{day(1)}},
-			&meta.DropPartitions{TableID: id, Names: []string{"p7"}},
-			&meta.DropPartitions{TableID: id, Names: []string{"p9"}, Force: true},
-		} {
-			n.do(command)
-			at, _ := c.Index()
-			ev, err := f.since(at, sent, n.View)
-			if err := cmp.Or(err, c.Apply(ev)); err != nil {
-				t.Fatal(err)
-			}
-			if diff, small := compare(n, c), proto.Size(ev) < 1000; diff != "" || small != (sent != nil && i > 0) {
-				t.Errorf("%s takes %d bytes: %s", meta.CommandName(command), proto.Size(ev), diff)
-			}
+		if diff, small := compare(n, c), proto.Size(ev) < 1000; diff != "" || small != (i > 0) {
+			t.Errorf("%s takes %d bytes: %s", meta.CommandName(command), proto.Size(ev), diff)
 		}
 	}
 }
