@@ -239,9 +239,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 }
 
 func newNode(cfg Config) *Node {
-	if cfg.FS == nil {
-		cfg.FS = vfs.Default
-	}
+	cfg.FS = cmp.Or(cfg.FS, vfs.Default)
 	cfg.Heartbeat = cmp.Or(max(cfg.Heartbeat, 0), time.Second)
 	cfg.MinLevel = cmp.Or(cfg.MinLevel, meta.MinLevel)
 	cfg.BlockBytes = cmp.Or(max(cfg.BlockBytes, 0), math.MaxInt32)

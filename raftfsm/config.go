@@ -1,6 +1,7 @@
 package raftfsm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -114,20 +115,20 @@ func DefaultConfig() Config {
 // withDefaults fills zero bounds and timers.
 func (c Config) withDefaults() Config {
 	d := DefaultConfig()
-	fill(&c.HeartbeatTimeout, d.HeartbeatTimeout)
-	fill(&c.ElectionTimeout, max(d.ElectionTimeout, c.HeartbeatTimeout))
-	fill(&c.LeaderLease, min(d.LeaderLease, c.HeartbeatTimeout))
-	fill(&c.CommitTimeout, d.CommitTimeout)
-	fill(&c.StoreBound, d.StoreBound)
-	fill(&c.EnqueueBound, d.EnqueueBound)
-	fill(&c.ProposeBound, d.ProposeBound)
-	fill(&c.SnapshotEntries, d.SnapshotEntries)
-	fill(&c.TrailingEntries, d.TrailingEntries)
-	fill(&c.SnapshotBytes, d.SnapshotBytes)
-	fill(&c.SnapshotInterval, d.SnapshotInterval)
-	fill(&c.MinLevel, meta.MinLevel)
-	fill(&c.FeatureLevel, c.MinLevel)
-	fill(&c.startSilence, startSilence)
+	c.HeartbeatTimeout = cmp.Or(c.HeartbeatTimeout, d.HeartbeatTimeout)
+	c.ElectionTimeout = cmp.Or(c.ElectionTimeout, max(d.ElectionTimeout, c.HeartbeatTimeout))
+	c.LeaderLease = cmp.Or(c.LeaderLease, min(d.LeaderLease, c.HeartbeatTimeout))
+	c.CommitTimeout = cmp.Or(c.CommitTimeout, d.CommitTimeout)
+	c.StoreBound = cmp.Or(c.StoreBound, d.StoreBound)
+	c.EnqueueBound = cmp.Or(c.EnqueueBound, d.EnqueueBound)
+	c.ProposeBound = cmp.Or(c.ProposeBound, d.ProposeBound)
+	c.SnapshotEntries = cmp.Or(c.SnapshotEntries, d.SnapshotEntries)
+	c.TrailingEntries = cmp.Or(c.TrailingEntries, d.TrailingEntries)
+	c.SnapshotBytes = cmp.Or(c.SnapshotBytes, d.SnapshotBytes)
+	c.SnapshotInterval = cmp.Or(c.SnapshotInterval, d.SnapshotInterval)
+	c.MinLevel = cmp.Or(c.MinLevel, meta.MinLevel)
+	c.FeatureLevel = cmp.Or(c.FeatureLevel, c.MinLevel)
+	c.startSilence = cmp.Or(c.startSilence, startSilence)
 	if c.Memory == nil {
 		c.Memory = &Memory{Log: raft.NewInmemStore(), Snapshots: raft.NewInmemSnapshotStore()}
 	}
@@ -135,13 +136,6 @@ func (c Config) withDefaults() Config {
 		c.diskUsage = diskUsage
 	}
 	return c
-}
-
-func fill[T comparable](v *T, def T) {
-	var zero T
-	if *v == zero {
-		*v = def
-	}
 }
 
 func (c *Config) validate() error {

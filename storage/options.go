@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -152,9 +153,7 @@ func (o Options) withDefaults() (Options, error) {
 			return o, fmt.Errorf("cannot open storage: root %q is empty or given twice", r.Path)
 		}
 	}
-	if o.FS == nil {
-		o.FS = vfs.Default
-	}
+	o.FS = cmp.Or(o.FS, vfs.Default)
 	if o.Convert == nil {
 		o.Convert = func(context.Context, *rowio.Store, *tablet.Rowset, func(*rowset.Record, []byte) error) error {
 			return nil
@@ -162,14 +161,10 @@ func (o Options) withDefaults() (Options, error) {
 	}
 	o.Files.FS = o.FS
 	sized := rowfile.Sized(1 << 30)
-	setDefault(&o.Files.GroupBytes, sized.GroupBytes)
-	setDefault(&o.Files.SortBytes, sized.SortBytes)
-	if o.Logger == nil {
-		o.Logger = slog.New(slog.DiscardHandler)
-	}
-	if o.Rand == nil {
-		o.Rand = rand.Reader
-	}
+	o.Files.GroupBytes = cmp.Or(o.Files.GroupBytes, sized.GroupBytes)
+	o.Files.SortBytes = cmp.Or(o.Files.SortBytes, sized.SortBytes)
+	o.Logger = cmp.Or(o.Logger, slog.New(slog.DiscardHandler))
+	o.Rand = cmp.Or(o.Rand, rand.Reader)
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -182,25 +177,25 @@ func (o Options) withDefaults() (Options, error) {
 			os.Exit(3)
 		}
 	}
-	setDefault(&o.InlineLimitBytes, 1<<20)
-	setDefault(&o.InlineBatchBytes, 16<<20)
-	setDefault(&o.MaxPublishes, 8)
-	setDefault(&o.MinFreeBytes, 1<<30)
-	setDefault(&o.FullPercent, 90)
-	setDefault(&o.CacheBytes, 32<<20)
-	setDefault(&o.DeadRowsMemory, 64<<20)
-	setDefault(&o.MemTableBytes, o.memTableBytes())
-	setDefault(&o.FlushRowsets, 256)
-	setDefault(&o.FlushBytes, 8<<20)
-	setDefault(&o.FlushMaxBytes, 64<<20)
-	setDefault(&o.CompactMinFiles, 8)
-	setDefault(&o.MaxVersions, 2000)
-	setDefault(&o.Objects, new(cold.Client))
-	setDefault(&o.SyncInterval, 200*time.Millisecond)
-	setDefault(&o.StaleSweep, 300*time.Second)
-	setDefault(&o.TrashExpire, 3*24*time.Hour)
-	setDefault(&o.ScrubInterval, 7*24*time.Hour)
-	setDefault(&o.KeepEntries, 1024)
+	o.InlineLimitBytes = cmp.Or(o.InlineLimitBytes, 1<<20)
+	o.InlineBatchBytes = cmp.Or(o.InlineBatchBytes, 16<<20)
+	o.MaxPublishes = cmp.Or(o.MaxPublishes, 8)
+	o.MinFreeBytes = cmp.Or(o.MinFreeBytes, 1<<30)
+	o.FullPercent = cmp.Or(o.FullPercent, 90)
+	o.CacheBytes = cmp.Or(o.CacheBytes, 32<<20)
+	o.DeadRowsMemory = cmp.Or(o.DeadRowsMemory, 64<<20)
+	o.MemTableBytes = cmp.Or(o.MemTableBytes, o.memTableBytes())
+	o.FlushRowsets = cmp.Or(o.FlushRowsets, 256)
+	o.FlushBytes = cmp.Or(o.FlushBytes, 8<<20)
+	o.FlushMaxBytes = cmp.Or(o.FlushMaxBytes, 64<<20)
+	o.CompactMinFiles = cmp.Or(o.CompactMinFiles, 8)
+	o.MaxVersions = cmp.Or(o.MaxVersions, 2000)
+	o.Objects = cmp.Or(o.Objects, new(cold.Client))
+	o.SyncInterval = cmp.Or(o.SyncInterval, 200*time.Millisecond)
+	o.StaleSweep = cmp.Or(o.StaleSweep, 300*time.Second)
+	o.TrashExpire = cmp.Or(o.TrashExpire, 3*24*time.Hour)
+	o.ScrubInterval = cmp.Or(o.ScrubInterval, 7*24*time.Hour)
+	o.KeepEntries = cmp.Or(o.KeepEntries, 1024)
 	return o, nil
 }
 
@@ -210,11 +205,4 @@ func (o Options) withDefaults() (Options, error) {
 func (o Options) memTableBytes() uint64 {
 	room := min(o.CacheBytes/int64(8*len(o.Roots)), o.MinFreeBytes/32)
 	return uint64(min(max(room, 8<<20), 32<<20))
-}
-
-func setDefault[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }
