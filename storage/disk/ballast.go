@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 
@@ -155,7 +156,7 @@ func (r *Root) makeBallast() (err error) {
 		}
 	}()
 	if f.Preallocate(0, want) != nil {
-		err = writeNoise(f, want)
+		_, err = io.CopyN(f, rand.NewChaCha8([32]byte{}), want) // no file system can compress that
 	}
 	if err == nil {
 		_, err = f.WriteAt(fmt.Appendf(nil, "%s%d\n", ballastMagic, want), 0)
@@ -165,26 +166,6 @@ func (r *Root) makeBallast() (err error) {
 	}
 	b.held.Store(want)
 	r.Log.Info("storage root created its ballast file", "root", r.Path, "bytes", want)
-	return nil
-}
-
-// writeNoise writes what no file system can compress.
-func writeNoise(w io.Writer, n int64) error {
-	buf := make([]byte, 1<<20)
-	x := uint64(0x9e3779b97f4a7c15)
-	for n > 0 {
-		for i := range buf {
-			x ^= x << 13
-			x ^= x >> 7
-			x ^= x << 17
-			buf[i] = byte(x)
-		}
-		m := min(n, int64(len(buf)))
-		if _, err := w.Write(buf[:m]); err != nil {
-			return err
-		}
-		n -= m
-	}
 	return nil
 }
 
