@@ -1,6 +1,8 @@
 package behttp
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"maps"
 	"net/http"
 	"slices"
@@ -28,21 +30,14 @@ func (s *Server) showConfig(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	item := r.URL.Query().Get("conf_item")
-	out := []byte{'['}
+	var keys [][]string
 	for _, k := range s.o.Settings.Entries() {
-		if item != "" && item != k.Key {
-			continue
+		if item == "" || item == k.Key {
+			keys = append(keys, []string{k.Key, k.Type, k.Value, strconv.FormatBool(k.Mutable)})
 		}
-		if len(out) > 1 {
-			out = append(out, ',')
-		}
-		for i, v := range []string{k.Key, k.Type, k.Value, strconv.FormatBool(k.Mutable)} {
-			out = append(out, "[,,,"[i])
-			out = appendJSONText(out, v)
-		}
-		out = append(out, ']')
 	}
-	writeJSON(w, http.StatusOK, append(out, ']'))
+	out, _ := json.Marshal(keys, jsontext.AllowInvalidUTF8(true)) // any strings have their JSON
+	writeJSON(w, http.StatusOK, out)
 }
 
 // updateConfig answers POST /api/update_config?key=value[&persist=true] with
@@ -58,22 +53,19 @@ func (s *Server) updateConfig(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	persist := query.Get("persist") == "true"
 	query.Del("persist")
-	out := []byte("[")
-	for i, k := range slices.Sorted(maps.Keys(query)) {
-		status, msg := "OK", ""
-		if err := s.o.Settings.Update(k, query.Get(k), persist); err != nil {
-			status, msg = "BAD", err.Error()
-		}
-		if i > 0 {
-			out = append(out, ',')
-		}
-		out = append(out, "\n    {\n        \"config_name\": "...)
-		out = appendJSONText(out, k)
-		out = append(out, ",\n        \"status\": "...)
-		out = appendJSONText(out, status)
-		out = append(out, ",\n        \"msg\": "...)
-		out = appendJSONText(out, msg)
-		out = append(out, "\n    }"...)
+	type result struct {
+		Name   string `json:"config_name"`
+		Status string `json:"status"`
+		Msg    string `json:"msg"`
 	}
-	writeJSON(w, http.StatusOK, append(out, "\n]\n"...))
+	var results []result
+	for _, k := range slices.Sorted(maps.Keys(query)) {
+		if err := s.o.Settings.Update(k, query.Get(k), persist); err != nil {
+			results = append(results, result{k, "BAD", err.Error()})
+		} else {
+			results = append(results, result{k, "OK", ""})
+		}
+	}
+	out, _ := json.Marshal(results, jsontext.AllowInvalidUTF8(true), jsontext.WithIndent("    ")) // any strings have their JSON
+	writeJSON(w, http.StatusOK, append(out, '\n'))
 }

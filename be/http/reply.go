@@ -1,9 +1,8 @@
 package behttp
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
+	"encoding/json/jsontext"
 	"io"
 	"net/http"
 	"strconv"
@@ -115,25 +114,8 @@ func (o *object) end() []byte { return append(o.buf, "\n}\n"...) }
 // appendJSONText appends s as a JSON string that leaves <, > and & alone. Bytes
 // that are not UTF-8 become replacement signs: this is text for people.
 func appendJSONText(dst []byte, s string) []byte {
-	plain := true
-	for i := range len(s) {
-		if c := s[i]; c < 0x20 || c >= 0x7f || c == '"' || c == '\\' {
-			plain = false
-			break
-		}
-	}
-	if plain {
-		dst = append(dst, '"')
-		dst = append(dst, s...)
-		return append(dst, '"')
-	}
-	var b bytes.Buffer
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	if err := e.Encode(s); err != nil {
-		return append(dst, `""`...) // no string fails to encode
-	}
-	return append(dst, bytes.TrimRight(b.Bytes(), "\n")...)
+	dst, _ = jsontext.AppendQuote(dst, s) // the error only reports such bytes
+	return dst
 }
 
 // jsonType is shared by all replies.
