@@ -244,7 +244,7 @@ func (f frontend) loads(ctx context.Context, db, table, label string) (loads met
 }
 
 // backends are those that operators name, all if they name none.
-func (f frontend) backends(ctx context.Context, want []fehttp.HostPort) (chosen []*meta.Backend, err error) {
+func (f frontend) backends(ctx context.Context, want []fehttp.Endpoint) (chosen []*meta.Backend, err error) {
 	if err := f.n.Raft.CatchUp(ctx, false); err != nil {
 		return nil, err
 	}
@@ -265,7 +265,7 @@ func (f frontend) backends(ctx context.Context, want []fehttp.HostPort) (chosen 
 }
 
 // CheckDecommission implements fehttp.Frontend.
-func (f frontend) CheckDecommission(ctx context.Context, want []fehttp.HostPort) error {
+func (f frontend) CheckDecommission(ctx context.Context, want []fehttp.Endpoint) error {
 	chosen, err := f.backends(ctx, want)
 	if err != nil {
 		return err
@@ -274,7 +274,7 @@ func (f frontend) CheckDecommission(ctx context.Context, want []fehttp.HostPort)
 }
 
 // WalSizes implements fehttp.Frontend.
-func (f frontend) WalSizes(ctx context.Context, want []fehttp.HostPort) ([]fehttp.WalSize, error) {
+func (f frontend) WalSizes(ctx context.Context, want []fehttp.Endpoint) ([]fehttp.WalSize, error) {
 	chosen, err := f.backends(ctx, want)
 	if err != nil {
 		return nil, err
@@ -287,7 +287,7 @@ func (f frontend) WalSizes(ctx context.Context, want []fehttp.HostPort) ([]fehtt
 		if err != nil {
 			return nil, fmt.Errorf("backend %s:%d did not report its WALs: %w", b.Host, b.HeartbeatPort, err)
 		}
-		out[i] = fehttp.WalSize{HostPort: fehttp.HostPort{Host: b.Host, Port: b.HeartbeatPort}}
+		out[i] = fehttp.WalSize{Endpoint: fehttp.Endpoint{Host: b.Host, Port: b.HeartbeatPort}}
 		for _, n := range r.Wals {
 			out[i].Files += int(n)
 		}

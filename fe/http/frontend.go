@@ -55,10 +55,10 @@ type Frontend interface {
 	// all BEs; an unknown BE is an error with the text
 	// `Backend does not exist[host:port]`. A BE that does not answer is an error,
 	// never a zero, since it may hold acknowledged rows.
-	WalSizes(ctx context.Context, backends []HostPort) ([]WalSize, error)
+	WalSizes(ctx context.Context, backends []Endpoint) ([]WalSize, error)
 	// CheckDecommission says why BEs cannot all be decommissioned; an unknown one is
 	// the same error as for WalSizes.
-	CheckDecommission(ctx context.Context, backends []HostPort) error
+	CheckDecommission(ctx context.Context, backends []Endpoint) error
 
 	// Health counts the backends. The error is why new clients should not come here.
 	Health(ctx context.Context) (Health, error)
@@ -106,7 +106,7 @@ type RouteRequest struct {
 	Mode meta.CommitMode
 }
 
-// Endpoint is an HTTP address. IPv6 hosts are without brackets.
+// Endpoint is an HTTP address, or that of heartbeats, by which operators name a BE. IPv6 hosts are without brackets.
 type Endpoint struct {
 	Host string
 	Port int
@@ -122,18 +122,9 @@ type Route struct {
 	Public, Private Endpoint
 }
 
-// HostPort names a BE by its heartbeat port, as operators do.
-type HostPort struct {
-	Host string
-	Port int
-}
-
-// String is host:port.
-func (hp HostPort) String() string { return net.JoinHostPort(hp.Host, strconv.Itoa(hp.Port)) }
-
 // WalSize is the number of WAL files of one BE.
 type WalSize struct {
-	HostPort
+	Endpoint
 	Files int
 }
 

@@ -181,7 +181,7 @@ func (s *Server) checkDecommission(w http.ResponseWriter, r *http.Request) {
 }
 
 // hostPorts are the backends that a request names in host_ports.
-func hostPorts(r *http.Request) (list []HostPort, err error) {
+func hostPorts(r *http.Request) (list []Endpoint, err error) {
 	text := r.URL.Query().Get("host_ports")
 	if text == "" {
 		return nil, nil
@@ -192,7 +192,7 @@ func hostPorts(r *http.Request) (list []HostPort, err error) {
 		if err != nil || bad != nil || host == "" || n < 1 || n > 65535 {
 			return nil, doriserr.New(doriserr.Analysis, "host_ports must be host:port, separated by commas, found: %s", hp)
 		}
-		list = append(list, HostPort{host, n})
+		list = append(list, Endpoint{host, n})
 	}
 	return list, nil
 }

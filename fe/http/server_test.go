@@ -113,16 +113,16 @@ func (f *fakeFrontend) LoadedChunks(context.Context, string, string, string) (*r
 	return &reload.History{}, nil
 }
 
-func (f *fakeFrontend) CheckDecommission(_ context.Context, want []HostPort) error {
+func (f *fakeFrontend) CheckDecommission(_ context.Context, want []Endpoint) error {
 	if len(want) > 1 {
 		return doriserr.New(doriserr.Analysis, "After decommission, too few are left")
 	}
 	return nil
 }
 
-func (f *fakeFrontend) WalSizes(_ context.Context, want []HostPort) ([]WalSize, error) {
+func (f *fakeFrontend) WalSizes(_ context.Context, want []Endpoint) ([]WalSize, error) {
 	if len(want) == 0 {
-		want = []HostPort{{"127.0.0.1", 9050}, {"::1", 9050}}
+		want = []Endpoint{{"127.0.0.1", 9050}, {"::1", 9050}}
 	}
 	var out []WalSize
 	for _, w := range want {
