@@ -192,7 +192,6 @@ func (f *frontend) CatalogChanged() <-chan struct{} {
 	return f.changed
 }
 
-// AppliedIndex implements txnmgr.Node and ferpc.Node.
 func (f *frontend) AppliedIndex() uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -82,7 +82,7 @@ func (n *Node) lead() {
 				ctx, cancel := context.WithCancel(n.ctx)
 				ended := make(chan struct{})
 				end = func() { cancel(); <-ended }
-				n.spawn(func() { defer close(ended); n.beginTerm(ctx) })
+				n.running.Go(func() { defer close(ended); n.beginTerm(ctx) })
 			}
 		}
 	}

@@ -76,7 +76,7 @@ type Node struct {
 	ctx       context.Context //nolint:containedctx // ends with Close
 	cancel    context.CancelFunc
 	fatalOnce sync.Once
-	running   sync.WaitGroup
+	running   sync.WaitGroup // of the goroutines that end with the node
 	dir       *directory
 }
 
@@ -125,20 +125,20 @@ func (n *Node) start() error {
 	if n.raft, err = raft.NewRaft(rc, n.fsm, cache, watched, snaps, n.transport); err != nil {
 		return fmt.Errorf("cannot start raft: %w", err)
 	}
-	n.spawn(n.participate)
+	n.running.Go(n.participate)
 	if err := n.electIfAlone(); err != nil {
 		return errors.Join(err, n.raft.Shutdown().Error())
 	}
-	n.spawn(n.lead)
-	n.spawn(n.confirmations.wait)
-	n.spawn(n.readIndexes.wait)
-	n.spawn(n.backendIndexes.wait)
-	n.spawn(n.keepLease)
-	n.spawn(n.takeSnapshots)
-	n.spawn(n.hashStates)
-	n.spawn(n.watchSpace)
-	n.spawn(n.watchLeadership)
-	n.spawn(n.learnCluster)
+	n.running.Go(n.lead)
+	n.running.Go(n.confirmations.wait)
+	n.running.Go(n.readIndexes.wait)
+	n.running.Go(n.backendIndexes.wait)
+	n.running.Go(n.keepLease)
+	n.running.Go(n.takeSnapshots)
+	n.running.Go(n.hashStates)
+	n.running.Go(n.watchSpace)
+	n.running.Go(n.watchLeadership)
+	n.running.Go(n.learnCluster)
 	return nil
 }
 
@@ -206,9 +206,6 @@ func (n *Node) BootEpoch() uint64 { return n.dir.identity().BootEpoch }
 // View calls f with the State under a read lock. f must not block or keep the
 // State; objects that it finds may be kept.
 func (n *Node) View(f func(*meta.State)) { n.fsm.view(f) }
-
-// spawn runs a goroutine that ends with the node.
-func (n *Node) spawn(f func()) { n.running.Go(f) }
 
 // fatal stops the transport, so that no one hears from this node any more, and
 // ends the process.

@@ -44,7 +44,7 @@ func (n *Node) confirmLeader(bool) (uint64, error) {
 			terms <- term
 			continue
 		}
-		n.spawn(func() {
+		n.running.Go(func() {
 			t, err := n.transport.term(self, v)
 			if err != nil {
 				t = 0

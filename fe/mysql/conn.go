@@ -117,11 +117,7 @@ func (c *conn) writeOK() error {
 }
 
 // writeEOF writes an EOF packet of the old form.
-func (c *conn) writeEOF(warnings uint64, more bool) error {
-	return c.writeStatus(warnings, c.status(more))
-}
-
-func (c *conn) writeStatus(warnings uint64, status uint16) error {
+func (c *conn) writeEOF(warnings uint64, status uint16) error {
 	warn := uint16(min(warnings, 1<<16-1))
 	c.w.begin()
 	c.w.out = append(c.w.out, 0xfe, byte(warn), byte(warn>>8), byte(status), byte(status>>8))

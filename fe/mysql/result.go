@@ -81,7 +81,7 @@ func (w *ResultWriter) Columns(cols []result.Column) error {
 	if w.c.has(proto.CLIENT_DEPRECATE_EOF) {
 		return nil
 	}
-	return w.c.writeEOF(0, w.more)
+	return w.c.writeEOF(0, w.c.status(w.more))
 }
 
 // Block writes every row of b, whose columns have the types told to Columns.
@@ -125,7 +125,7 @@ func (c *conn) writeEnd(warnings uint64, status uint16) error {
 		appendOK(c, 0xfe, result.OK{Warnings: warnings}, status)
 		return c.w.end()
 	}
-	return c.writeStatus(warnings, status)
+	return c.writeEOF(warnings, status)
 }
 
 // finish does what a Session left undone.

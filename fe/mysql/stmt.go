@@ -119,7 +119,7 @@ func (c *conn) writePrepareOK(id uint32, params int, cols []result.Column) error
 	}
 	eof := !c.has(proto.CLIENT_DEPRECATE_EOF)
 	if params > 0 && eof {
-		if err := c.writeEOF(0, false); err != nil {
+		if err := c.writeEOF(0, c.status(false)); err != nil {
 			return err
 		}
 	}
@@ -131,7 +131,7 @@ func (c *conn) writePrepareOK(id uint32, params int, cols []result.Column) error
 		}
 	}
 	if len(cols) > 0 && eof {
-		return c.writeEOF(0, false)
+		return c.writeEOF(0, c.status(false))
 	}
 	return nil
 }

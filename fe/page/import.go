@@ -29,18 +29,23 @@ const (
 
 // reading is how an upload goes into its table.
 type reading struct {
+	loader *loader
 	source *bulkload.Source
 	plan   *sniff.Plan
 	// fresh are the columns of a table that is yet to be made, nil if it exists.
 	fresh []streamload.Column
 }
 
-func (u *upload) read(ctx context.Context, c *loader) (*reading, error) {
+func (u *upload) read(ctx context.Context) (*reading, error) {
+	c, err := u.newLoader()
+	if err != nil {
+		return nil, err
+	}
 	source, file, err := u.open(ctx)
 	if err != nil {
 		return nil, err
 	}
-	r := &reading{source: source}
+	r := &reading{loader: c, source: source}
 	columns, err := c.Columns(ctx)
 	if refusal, ok := errors.AsType[*streamload.Refusal](err); ok && refusal.Code == http.StatusNotFound {
 		var draft sniff.Draft
@@ -69,11 +74,7 @@ type preview struct {
 }
 
 func (u *upload) preview(ctx context.Context) (any, error) {
-	c, err := u.newLoader()
-	if err != nil {
-		return nil, err
-	}
-	r, err := u.read(ctx, c)
+	r, err := u.read(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -149,16 +150,12 @@ type receipt struct {
 // load stores the rows. The query has `create` if the user has agreed to a new table,
 // `again` for rows that an earlier load has stored, and `force` for a file that has changed since.
 func (u *upload) load(ctx context.Context) (any, error) {
-	c, err := u.newLoader()
-	if err != nil {
-		return nil, err
-	}
-	r, err := u.read(ctx, c)
+	r, err := u.read(ctx)
 	if err != nil {
 		return nil, err
 	}
 	o := bulkload.Options{
-		Server: c, Table: u.db + "." + u.table, Headers: u.options.Headers, Prefix: bulkload.DefaultPrefix,
+		Server: r.loader, Table: u.db + "." + u.table, Headers: u.options.Headers, Prefix: bulkload.DefaultPrefix,
 		Prepare: func(context.Context, *bulkload.Source) (*bulkload.Reading, error) { return &r.plan.Reading, nil },
 		Force:   u.query.Has("force"), Workers: 1, CheckUTF8: true, Timeout: uploadTime, Retries: 2, RetryPause: 2 * time.Second,
 	}
@@ -185,10 +182,10 @@ func (u *upload) load(ctx context.Context) (any, error) {
 	done := &receipt{
 		Status: report.Status, Created: r.fresh != nil, Already: report.Chunks.AlreadyLoaded > 0 && report.Chunks.Loaded == 0, Unknown: report.Chunks.Unknown > 0,
 		Loaded: report.LoadedRows, Filtered: report.FilteredRows, Unselected: report.UnselectedRows, Unconverted: report.UnconvertedValues,
-		Millis: report.LoadTimeMs, ErrorURL: c.errorURL, Log: r.plan.IsTimedLog(),
+		Millis: report.LoadTimeMs, ErrorURL: r.loader.errorURL, Log: r.plan.IsTimedLog(),
 	}
 	for _, w := range report.Warnings {
-		done.Warnings = append(done.Warnings, u.named(strings.TrimSuffix(w.Text, " "+c.errorURL)))
+		done.Warnings = append(done.Warnings, u.named(strings.TrimSuffix(w.Text, " "+r.loader.errorURL)))
 	}
 	if len(report.Failures) > 0 {
 		f := report.Failures[0]

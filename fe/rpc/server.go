@@ -24,7 +24,6 @@ type Node interface {
 	Propose(ctx context.Context, c meta.Command) (meta.Result, error)
 	View(f func(*meta.State))
 	CatalogChanged() <-chan struct{}
-	AppliedIndex() uint64
 	// Leader is the leader's server id, empty while this FE hears of none.
 	Leader() string
 	IsLeader() bool
