@@ -386,7 +386,7 @@ func appendIDs(ctx context.Context, ids []int64, n *Node, s *storage.Snapshot) (
 		}
 		add(b)
 	}
-	for _, file := range s.Files() {
+	for _, file := range storagetest.Files(s.Live) {
 		b, err := storagetest.ReadFile(n.cfg.FS, file)
 		if err != nil {
 			return nil, err

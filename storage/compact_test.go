@@ -14,6 +14,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/storage"
 	"dorisgo/storage/rowfile"
+	"dorisgo/storage/storagetest"
 )
 
 func files(t testing.TB, e *storage.Engine, tablet, version int64) []rowfile.File {
@@ -23,7 +24,7 @@ func files(t testing.TB, e *storage.Engine, tablet, version int64) []rowfile.Fil
 		t.Fatal(err)
 	}
 	defer s.Close()
-	return s.Files()
+	return storagetest.Files(s.Live)
 }
 
 // TestCompact: files become one with the same rows; a version within it is

@@ -19,7 +19,6 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/storage"
-	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/storagetest"
 	"dorisgo/value"
@@ -188,7 +187,14 @@ func snapshotRows(ctx context.Context, fs vfs.FS, s *storage.Snapshot) ([]int64,
 		}
 		add(b)
 	}
-	for _, f := range s.Files() {
+	if err := checkPositions(ctx, fs, s); err != nil {
+		return nil, err
+	}
+	for _, rs := range s.Rowsets {
+		if rs.Kind != rowset.File {
+			continue
+		}
+		f := s.File(rs)
 		b, err := storagetest.ReadFile(fs, f)
 		if err != nil {
 			return nil, err
@@ -196,28 +202,17 @@ func snapshotRows(ctx context.Context, fs vfs.FS, s *storage.Snapshot) ([]int64,
 		if int64(b.Rows()) != f.Rows && len(f.Without) == 0 {
 			return nil, fmt.Errorf("%s has %d rows, not %d", f.Path, b.Rows(), f.Rows)
 		}
-		add(liveRows(f, b))
+		dead, err := s.DeadPositions(ctx, rs)
+		if err != nil {
+			return nil, err
+		}
+		add(b.Where(func(i int) bool { return !dead.Has(i) }))
 	}
 	if int64(len(out)) != s.Rows() && !storage.HasDeletes(s) {
 		return nil, fmt.Errorf("%d rows, not %d", len(out), s.Rows())
 	}
 	slices.Sort(out)
-	return out, checkPositions(ctx, fs, s)
-}
-
-// liveRows leaves out the dead ones of a file's rows.
-func liveRows(f rowfile.File, b *block.Block) *block.Block {
-	var live []int32
-	for i := range b.Rows() {
-		dead, n := slices.Contains(f.Deleted, uint32(i)), b.NumCols()
-		for j := 0; f.Dead != nil && j < f.Dead.Rows(); j++ {
-			dead = dead || f.Dead.Col(0).Int64(j) == b.Col(n-2).Int64(i) && f.Dead.Col(1).Int64(j) == b.Col(n-1).Int64(i)
-		}
-		if !dead {
-			live = append(live, int32(i))
-		}
-	}
-	return b.Gather(live)
+	return out, nil
 }
 
 func read(ctx context.Context, fs vfs.FS, e *storage.Engine, tablet, version int64) ([]int64, error) {

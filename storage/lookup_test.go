@@ -208,7 +208,7 @@ func TestWritesBesideAFill(t *testing.T) {
 		meanwhile = nil
 		s, err := r.Snapshot(t.Context(), part, uniqueTablet, 2)
 		noError(t, err)
-		path := s.Files()[0].Path
+		path := storagetest.Files(s.Live)[0].Path
 		noError(t, r.o.FS.Remove(path))
 		r.Scrub(t.Context(), uniqueTablet)
 		return s.Close()

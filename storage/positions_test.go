@@ -13,19 +13,14 @@ import (
 	"dorisgo/storage/storagetest"
 )
 
-// checkPositions compares the positions of a snapshot's dead rows, for a stretch of each file and
-// for all of it, with the lists that the models check.
+// checkPositions compares the positions of a snapshot's dead rows in a stretch of each file
+// with those in all of it, which the models check.
 func checkPositions(ctx context.Context, fs vfs.FS, s *storage.Snapshot) error {
-	files := s.Files()
 	for _, rs := range s.Rowsets {
-		if rs.Kind != rowset.File {
+		if rs.Kind != rowset.File || s.DeadCount(rs) == 0 {
 			continue
 		}
-		f := files[0]
-		files = files[1:]
-		if s.DeadCount(rs) == 0 {
-			continue
-		}
+		f := s.File(rs)
 		b, err := storagetest.ReadFile(fs, f)
 		if err != nil {
 			return err
@@ -39,9 +34,7 @@ func checkPositions(ctx context.Context, fs vfs.FS, s *storage.Snapshot) error {
 		if err != nil {
 			return err
 		}
-		live := b.Where(func(i int) bool { return !all.Has(i) })
-		if !slices.Equal(live.Col(0).Data(), liveRows(f, b).Col(0).Data()) || int64(all.Count()) != s.DeadCount(rs) ||
-			!slices.Equal(slices.Collect(some.All), slices.Collect(all.Cut(first, end-first).All)) {
+		if int64(all.Count()) != s.DeadCount(rs) || !slices.Equal(slices.Collect(some.All), slices.Collect(all.Cut(first, end-first).All)) {
 			return fmt.Errorf("%s has wrong dead positions: %b, and from row %d on %b", f.Path, all, first, some)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"dorisgo/storage"
 	"dorisgo/storage/record"
 	"dorisgo/storage/rowio"
+	"dorisgo/storage/storagetest"
 	"dorisgo/value"
 )
 
@@ -81,7 +82,7 @@ func TestFlush(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if f := s.Files(); len(f) != 1 || f[0].Rows != 5 || f[0].Start != 2 || f[0].End != 6 || f[0].Columns[0] != cols[0] {
+	if f := storagetest.Files(s.Live); len(f) != 1 || f[0].Rows != 5 || f[0].Start != 2 || f[0].End != 6 || f[0].Columns[0] != cols[0] {
 		t.Errorf("files: %+v", f)
 	}
 	if err := s.Close(); err != nil {
@@ -119,7 +120,7 @@ func TestFlushSchemaChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	if f := s.Files(); len(f) != 2 || f[0].Columns[0].Name != "k" || f[0].End != 4 || f[1].Columns[0].Name != "renamed" || f[1].Start != 5 {
+	if f := storagetest.Files(s.Live); len(f) != 2 || f[0].Columns[0].Name != "k" || f[0].End != 4 || f[1].Columns[0].Name != "renamed" || f[1].Start != 5 {
 		t.Errorf("files: %+v", f)
 	}
 	wantRows(t, fs, e, 11, 7, 2, 3, 4, 5, 6, 7)

@@ -9,6 +9,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage/replica"
+	"dorisgo/storage/storagetest"
 )
 
 // A file that was damaged behind our back fails the queries that need it as that
@@ -33,7 +34,7 @@ func TestDamagedFiles(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				path := s.Files()[0].Path
+				path := storagetest.Files(s.Live)[0].Path
 				if err := s.Close(); err != nil {
 					t.Fatal(err)
 				}

@@ -21,6 +21,7 @@ import (
 	"dorisgo/rpc/schema"
 	"dorisgo/storage"
 	"dorisgo/storage/rowset"
+	"dorisgo/storage/storagetest"
 	"dorisgo/value"
 )
 
@@ -280,5 +281,5 @@ func (b *box) files(tablet int64) int {
 		b.t.Fatal(err)
 	}
 	defer s.Close()
-	return len(s.Files())
+	return len(storagetest.Files(s.Live))
 }

@@ -73,7 +73,7 @@ func TestScanNoticesAnyDamage(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		path := s.Files()[0].Path
+		path := storagetest.Files(s.Live)[0].Path
 		if readBefore {
 			err = scan()
 		}

@@ -60,13 +60,11 @@ type File struct {
 	// field_id in it.
 	Columns    []value.Column
 	Start, End int64
-	// Readers must leave out the dead rows, which Rows includes. Either Deleted has
-	// their row numbers, ascending, or Dead their values of AddressColumns.
-	Deleted []uint32
-	Dead    *block.Block
-	// Keys is set if Deleted or Dead are instead the only rows to read. It has their key
-	// columns, by which a reader can skip most of the file.
-	Keys *block.Block
+	// Keys is set if only some rows are to be read. It has their key columns, by which a reader can skip most of the file.
+	// Either Positions has their row numbers, ascending, or Addresses their values of AddressColumns.
+	Keys      *block.Block
+	Positions []uint32
+	Addresses *block.Block
 	// Without, unless the tablet is UNIQUE, are the predicates of later DELETEs. Readers must
 	// leave out the rows that match one; Rows includes them.
 	Without []block.Predicate

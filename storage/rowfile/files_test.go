@@ -121,8 +121,8 @@ func TestReadSomeRows(t *testing.T) {
 		rows []int32
 	}{
 		"all":          {rowfile.File{}, vector.All(3000)},
-		"by positions": {rowfile.File{Keys: keys, Deleted: []uint32{0, uint32(listed[1]), uint32(listed[2]), 2999}}, listed},
-		"by addresses": {rowfile.File{Keys: keys, Dead: addresses}, listed},
+		"by positions": {rowfile.File{Keys: keys, Positions: []uint32{0, uint32(listed[1]), uint32(listed[2]), 2999}}, listed},
+		"by addresses": {rowfile.File{Keys: keys, Addresses: addresses}, listed},
 		"not deleted":  {rowfile.File{Without: []block.Predicate{{{Column: stored[0], Op: block.GreaterEqual, Values: bound}}}}, vector.All(int(listed[2]))},
 	} {
 		tt.Path = file.Path

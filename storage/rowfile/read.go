@@ -66,7 +66,7 @@ func readBlocks(ctx context.Context, f File, cols []value.Column, yield func(*bl
 	return nil
 }
 
-// listedRows reads the rows that f.Deleted or f.Dead list, from the row groups that may have their keys.
+// listedRows reads the rows that f.Positions or f.Addresses list, from the row groups that may have their keys.
 func listedRows(r *parquet.Reader, f File, cols []value.Column) Blocks {
 	return func(yield func(*block.Block, error) bool) {
 		l, end := newListing(f), 0
@@ -96,12 +96,12 @@ type listing struct {
 }
 
 func newListing(f File) *listing {
-	if f.Dead == nil {
-		return &listing{positions: f.Deleted}
+	if f.Addresses == nil {
+		return &listing{positions: f.Positions}
 	}
 	l := &listing{addresses: map[[2]int64]bool{}, read: block.New(value.Types(AddressColumns))}
-	for i := range f.Dead.Rows() {
-		l.addresses[address(f.Dead, i)] = true
+	for i := range f.Addresses.Rows() {
+		l.addresses[address(f.Addresses, i)] = true
 	}
 	for i := range f.Keys.Rows() {
 		var key []byte

@@ -242,7 +242,7 @@ func (a *Answer) readFile(ctx context.Context, rs *tablet.Rowset, rows []missing
 		places[row.Key], addresses[row.Row] = append(places[row.Key], row.place), true
 	}
 	f := a.from.Store.File(rs)
-	setDead(&f, rs, slices.SortedFunc(maps.Keys(addresses), pk.Row.Compare))
+	listRows(&f, rs, slices.SortedFunc(maps.Keys(addresses), pk.Row.Compare))
 	f.Keys = block.New(value.Types(keysOf(rs.Columns)))
 	for key := range places {
 		if err := pk.DecodeKey(f.Keys, []byte(key)); err != nil {

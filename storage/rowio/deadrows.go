@@ -12,27 +12,24 @@ import (
 	"dorisgo/value"
 )
 
-// setDead lists the dead rows of a rowset's file.
-func setDead(f *rowfile.File, rs *tablet.Rowset, dead []pk.Row) {
-	if len(dead) == 0 {
-		return
-	}
+// listRows names the only rows that are to be read of a rowset's file.
+func listRows(f *rowfile.File, rs *tablet.Rowset, rows []pk.Row) {
 	if !rs.Addressed() {
-		for _, row := range dead {
-			f.Deleted = append(f.Deleted, row.Position())
+		for _, row := range rows {
+			f.Positions = append(f.Positions, row.Position())
 		}
 		return
 	}
-	f.Dead = block.New(value.Types(rowfile.AddressColumns))
-	for _, row := range dead {
-		appendAddress(f.Dead, 0, row)
-		f.Dead.EndRow()
+	f.Addresses = block.New(value.Types(rowfile.AddressColumns))
+	for _, row := range rows {
+		appendAddress(f.Addresses, row)
+		f.Addresses.EndRow()
 	}
 }
 
-func appendAddress(b *block.Block, col int, row pk.Row) {
-	b.Col(col).AppendInt64(row.Version)
-	b.Col(col + 1).AppendInt64(row.N)
+func appendAddress(b *block.Block, row pk.Row) {
+	b.Col(0).AppendInt64(row.Version)
+	b.Col(1).AppendInt64(row.N)
 }
 
 // without drops the rows at some positions.
@@ -82,7 +79,7 @@ func asStored(rs *tablet.Rowset, cols []value.Column) []value.Column {
 func withAddresses(b *block.Block, rs *tablet.Rowset, position int) *block.Block {
 	addresses := block.New(value.Types(rowfile.AddressColumns))
 	for i := range b.Rows() {
-		appendAddress(addresses, 0, pk.At(rs.End, rs.Seq, position+i))
+		appendAddress(addresses, pk.At(rs.End, rs.Seq, position+i))
 	}
 	return b.Beside(addresses)
 }

@@ -37,20 +37,6 @@ const partBytes = 64
 // partOf is the address of the first row of the rowset that a load brought a row in.
 func partOf(row pk.Row) pk.Row { return pk.At(row.Version, row.Part(), 0) }
 
-// all yields the rows in order.
-func (d *deadSet) all(yield func(pk.Row) bool) {
-	if d == nil {
-		return
-	}
-	for _, part := range slices.SortedFunc(maps.Keys(d.parts), pk.Row.Compare) {
-		for position := range d.parts[part].All {
-			if !yield(pk.At(part.Version, part.Part(), position)) {
-				return
-			}
-		}
-	}
-}
-
 // asLoaded are the positions in a rowset that no merge has made.
 func (d *deadSet) asLoaded(rs *tablet.Rowset) bitmap.Bitmap {
 	if d == nil {

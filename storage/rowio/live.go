@@ -35,22 +35,6 @@ func (r *Reader) LiveIn(rowsets []*tablet.Rowset) (*Live, error) {
 	return &Live{Reader: r, dead: dead}, err
 }
 
-// File is that of a rowset. Readers must also leave out the rows at its DeadPositions.
-func (s *Live) File(rs *tablet.Rowset) rowfile.File { return s.file(rs) }
-
-// Files are the Parquet files in version order, with lists of their dead rows, which may be long.
-func (s *Live) Files() []rowfile.File {
-	var files []rowfile.File
-	for _, rs := range s.Rowsets {
-		if rs.Kind == rowset.File {
-			f := s.file(rs)
-			setDead(&f, rs, slices.Collect(s.dead[rs].all))
-			files = append(files, f)
-		}
-	}
-	return files
-}
-
 // Rows is the number of live rows, inline ones and files' together. Those that a
 // DELETE's predicate hides count until a merge drops them.
 func (s *Live) Rows() int64 {
@@ -139,7 +123,7 @@ func (s *Live) eachBlock(ctx context.Context, cols []value.Column, limit rowfile
 		switch {
 		case err != nil || rs.Kind != rowset.File:
 		case s.dead[rs] == nil:
-			err = each(s.Store.Codec.Read(ctx, s.file(rs), cols), visit)
+			err = each(s.Store.Codec.Read(ctx, s.File(rs), cols), visit)
 		default:
 			err = each(s.liveBlocks(ctx, rs, cols), projected(slices.Concat(cols, rowfile.AddressColumns), cols, visit))
 		}

@@ -58,7 +58,8 @@ func (r *Reader) NeedsFolding() bool {
 // IndexView opens the key index at Version.
 func (r *Reader) IndexView() (*pk.View, error) { return r.Index.View(r.DB, min(r.Version, r.Last)) }
 
-func (r *Reader) file(rs *tablet.Rowset) rowfile.File {
+// File is that of a rowset. Readers must also leave out the rows at its Live.DeadPositions.
+func (r *Reader) File(rs *tablet.Rowset) rowfile.File {
 	f := r.Store.File(rs)
 	f.Without = r.Deletes[rs]
 	return f
@@ -180,7 +181,7 @@ func (r *Reader) RunsOf(ctx context.Context, rowsets []*tablet.Rowset) (runs []r
 	for _, rs := range rowsets {
 		run := rowfile.Run{Rows: inline[rs], Columns: rs.Columns, Bytes: rs.Bytes, Rank: cmp.Or(rs.CountsAs, rs.End)}
 		if rs.Kind == rowset.File {
-			run.File = r.file(rs)
+			run.File = r.File(rs)
 		}
 		runs = append(runs, run)
 	}

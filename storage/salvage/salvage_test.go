@@ -12,6 +12,7 @@ import (
 	"dorisgo/storage"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/salvage"
+	"dorisgo/storage/storagetest"
 	"dorisgo/value"
 )
 
@@ -47,7 +48,7 @@ func filled(t *testing.T, fs vfs.FS) (*storage.Engine, string) {
 	s, err := e.Snapshot(t.Context(), 1, 1, 4)
 	must(t, err)
 	defer s.Close()
-	return e, s.Files()[1].Path
+	return e, storagetest.Files(s.Live)[1].Path
 }
 
 func TestOnlyAcceptedLossesAreGivenUp(t *testing.T) {

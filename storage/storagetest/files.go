@@ -14,8 +14,20 @@ import (
 	"dorisgo/internal/filesum"
 	"dorisgo/internal/fsutil"
 	"dorisgo/storage/rowfile"
+	"dorisgo/storage/rowio"
+	"dorisgo/storage/rowset"
 	"dorisgo/value"
 )
+
+// Files returns the Parquet files of a snapshot, in version order.
+func Files(s *rowio.Live) (files []rowfile.File) {
+	for _, rs := range s.Rowsets {
+		if rs.Kind == rowset.File {
+			files = append(files, s.File(rs))
+		}
+	}
+	return files
+}
 
 // ReadFile reads all of a file without its checksums, so that damage does not take its replica out of service.
 func ReadFile(fs vfs.FS, f rowfile.File) (*block.Block, error) {

@@ -12,6 +12,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/block/blocktest"
 	"dorisgo/internal/fulltext"
+	"dorisgo/storage/storagetest"
 	"dorisgo/value"
 	"dorisgo/value/domain"
 )
@@ -250,7 +251,7 @@ func TestCacheLifetime(t *testing.T) {
 		t.Errorf("%d bytes of %d are left after a flush", after, before)
 	}
 
-	r.must(r.fs.Remove(tablets[0].Files()[0].Path))
+	r.must(r.fs.Remove(storagetest.Files(tablets[0].Live)[0].Path))
 	for range 2 * len(r.cache.sweeps) {
 		r.cache.Sweep()
 		_, err := r.read(s)

@@ -37,7 +37,7 @@ func rowsOf(c *cluster, fs vfs.FS, s *storage.Snapshot) ([]int64, error) {
 		}
 		add(b)
 	}
-	for _, f := range s.Files() {
+	for _, f := range storagetest.Files(s.Live) {
 		b, err := storagetest.ReadFile(fs, f)
 		if err != nil {
 			return nil, err

@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/meta/txn"
 	"dorisgo/rpc/bepb"
+	"dorisgo/storage/storagetest"
 	"dorisgo/test/effort"
 )
 
@@ -148,7 +149,7 @@ func (c *cluster) unlink(b *backend) {
 		return
 	}
 	for _, r := range b.readers {
-		for _, f := range r.s.Files() {
+		for _, f := range storagetest.Files(r.s.Live) {
 			_ = b.disk.mem.Remove(f.Path)
 		}
 	}

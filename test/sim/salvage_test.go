@@ -13,6 +13,7 @@ import (
 	"dorisgo/internal/fsutil"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
+	"dorisgo/storage/storagetest"
 	"dorisgo/test/effort"
 )
 
@@ -62,7 +63,7 @@ func (c *cluster) damagedTablet(name, model string) *damagedTablet {
 	for i, n := range d.be {
 		s, err := n.backend().Engine.Snapshot(c.users.ctx, p.ID, d.id, version)
 		d.must(err)
-		for _, f := range s.Files() {
+		for _, f := range storagetest.Files(s.Live) {
 			d.paths[i] = append(d.paths[i], f.Path)
 		}
 		d.must(s.Close())

@@ -14,6 +14,7 @@ import (
 
 	"dorisgo/be"
 	"dorisgo/query/duck/ducktest"
+	"dorisgo/storage/storagetest"
 )
 
 // These benchmarks print tables. Run them with -benchtime 1x.
@@ -105,7 +106,7 @@ func (w *twins) compactedFiles(table string) (paths []string) {
 		snapshot, err := engine.Snapshot(ctx, partition.ID, tablet.ID, version)
 		w.must(err)
 		w.t.Cleanup(func() { snapshot.Close() })
-		for _, f := range snapshot.Files() {
+		for _, f := range storagetest.Files(snapshot.Live) {
 			paths = append(paths, f.Path)
 		}
 	}

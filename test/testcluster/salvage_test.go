@@ -9,6 +9,7 @@ import (
 
 	"dorisgo/be"
 	"dorisgo/meta"
+	"dorisgo/storage/storagetest"
 )
 
 // startWithFiles starts a cluster in which each load is a file at once.
@@ -41,7 +42,7 @@ func (c *Cluster) flipper(t *testing.T, backend int, table string, file int) fun
 		t.Fatal(err)
 	}
 	defer snapshot.Close()
-	path := snapshot.Files()[file].Path
+	path := storagetest.Files(snapshot.Live)[file].Path
 	return func() {
 		b, err := os.ReadFile(path)
 		if err == nil {
@@ -116,7 +117,7 @@ func TestOnlyReplicaIsDamaged(t *testing.T) {
 			_, _ = e.Compact(t.Context(), p.Tablets[0].ID) // the next round tells
 			return false
 		}
-		return os.Remove(snapshot.Files()[0].Path) == nil
+		return os.Remove(storagetest.Files(snapshot.Live)[0].Path) == nil
 	}) {
 		t.Fatal("the file was not folded")
 	}
@@ -143,7 +144,7 @@ func TestReplicasAreDamaged(t *testing.T) {
 			if err != nil {
 				return false
 			}
-			b, _ := os.ReadFile(other.Files()[0].Path)
+			b, _ := os.ReadFile(storagetest.Files(other.Live)[0].Path)
 			files = append(files, string(b))
 			other.Close()
 		}
