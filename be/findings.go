@@ -30,7 +30,7 @@ const (
 
 var failureKinds = map[storage.Work]fepb.Failure_Kind{
 	storage.Publishing: fepb.Failure_PUBLISH, storage.Flushing: fepb.Failure_FLUSH, storage.Compacting: fepb.Failure_COMPACTION,
-	storage.Cooling: fepb.Failure_COOLING,
+	storage.Cooling: fepb.Failure_COOLING, storage.Converting: fepb.Failure_CONVERSION,
 }
 
 // findings are what a heartbeat tells of what needs an operator.

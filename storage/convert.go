@@ -11,6 +11,7 @@ import (
 
 	"dorisgo/storage/record"
 	"dorisgo/storage/replica"
+	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
@@ -19,7 +20,7 @@ import (
 const conversions = 4
 
 // ConvertFiles passes each published and each pending rowset through Options.Convert. Nothing else may use the engine
-// meanwhile. It goes on after a failure, and returns the first.
+// meanwhile. It goes on after a failure, and returns the first. Failures lists their tablets.
 func (e *Engine) ConvertFiles(ctx context.Context) error {
 	var g errgroup.Group
 	g.SetLimit(conversions)
@@ -38,10 +39,14 @@ func (e *Engine) ConvertFiles(ctx context.Context) error {
 					})
 				})
 			})
-			if err != nil {
-				return fmt.Errorf("cannot convert %s: %w", t.Store.Path(rs.ID), t.NoteDamage(err))
+			if err == nil {
+				return nil
 			}
-			return nil
+			err = fmt.Errorf("cannot convert %s: %w", t.Store.Path(rs.ID), t.NoteDamage(err))
+			if !rowio.IsDamage(err) { // damage is reported as such, and a clone ends it
+				e.failures.note(ctx, failureKey{Converting, t.PartitionID, t.TabletID, 0}, err)
+			}
+			return err
 		})
 	}
 	for _, t := range e.tablets.sorted() {

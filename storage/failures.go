@@ -19,6 +19,7 @@ const (
 	Flushing
 	Compacting
 	Cooling
+	Converting
 )
 
 // Failure is work whose last attempt failed.

@@ -31,6 +31,7 @@ func TestFindingsAreProblems(t *testing.T) {
 		{&fepb.Failure{Kind: fepb.Failure_PUBLISH, PartitionId: part, Reason: "no memory"}, "publish", "cannot publish committed rows of table db.t: no memory", "mem_limit"},
 		{&fepb.Failure{Kind: fepb.Failure_FLUSH, PartitionId: part, Reason: "no space"}, "flush", "table db.t: no space", "full disk"},
 		{&fepb.Failure{Kind: fepb.Failure_COMPACTION, PartitionId: part, Reason: "no memory"}, "compaction", "cannot compact the files of table db.t", "five minutes"},
+		{&fepb.Failure{Kind: fepb.Failure_CONVERSION, PartitionId: part, Reason: "no space"}, "compaction", "convert the old files of table db.t: no space", "restart the backend"},
 		{&fepb.Failure{Kind: fepb.Failure_LAG, TableId: tb.ID, Reason: "12s"}, "lag", "table db.t that were acknowledged 12s ago", "not visible yet is 12.3 s old"},
 		{&fepb.Failure{Kind: fepb.Failure_REPLAY, TableId: tb.ID, Reason: "few replicas"}, "replay", "table db.t: few replicas", "backends that are down"},
 		{&fepb.Failure{Kind: fepb.Failure_WAL_ASIDE, TableId: tb.ID, Reason: "damaged", Path: "/w/f"}, "wal_set_aside", "table db.t as damaged", "wal salvage /w/f"},

@@ -246,6 +246,7 @@ var failedWork = map[fepb.Failure_Kind]struct{ kind, verb, cure string }{
 	fepb.Failure_PUBLISH:     {problemPublish, "publish committed rows of", cureWork},
 	fepb.Failure_FLUSH:       {problemFlush, "flush the small loads of", cureWork},
 	fepb.Failure_COMPACTION:  {problemCompaction, "compact the files of", cureWork + " within five minutes"},
+	fepb.Failure_CONVERSION:  {problemCompaction, "read or convert the old files of", "remove the reason, mostly a full disk, and restart the backend"},
 	fepb.Failure_COOLING:     {problemCooling, "use S3 for the old partitions of", "check S3 and the keys of the resource; no rows are lost, and cooling continues by itself"},
 	fepb.Failure_OBJECT_LOST: {problemObjectLost, "read all cold rows of", "put the object back from the bucket's versions, or drop the partition and RESTORE it from a backup"},
 	fepb.Failure_ERASED:      {problemErased, "read or write all of", "truncate or drop that table or partition again, before you load its orphans"},

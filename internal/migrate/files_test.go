@@ -284,10 +284,16 @@ func TestAFullDiskLosesNothing(t *testing.T) {
 	if _, err := b.contents(); !errors.Is(err, parquet.ErrForeign) {
 		t.Errorf("a read: %v", err)
 	}
+	if f := b.Failures(); len(f) == 0 || f[0].Work != storage.Converting {
+		t.Errorf("the failures are %v", f)
+	}
 	b.full.Store(false)
 	b.restart()
 	b.must(b.ConvertFiles(t.Context()))
 	b.wantConverted(before)
+	if f := b.Failures(); len(f) > 0 {
+		t.Errorf("the failures are still %v", f)
+	}
 }
 
 func TestADamagedFileStays(t *testing.T) {

@@ -217,6 +217,8 @@ const (
 	Failure_ROOT_FAILED Failure_Kind = 31
 	// A file in the storage root at path cannot be read.
 	Failure_UNREADABLE Failure_Kind = 32
+	// A file that an early release wrote was not rewritten at the start.
+	Failure_CONVERSION Failure_Kind = 33
 )
 
 // Enum value maps for Failure_Kind.
@@ -237,6 +239,7 @@ var (
 		30: "WAL_DISK",
 		31: "ROOT_FAILED",
 		32: "UNREADABLE",
+		33: "CONVERSION",
 	}
 	Failure_Kind_value = map[string]int32{
 		"UNKNOWN":     0,
@@ -254,6 +257,7 @@ var (
 		"WAL_DISK":    30,
 		"ROOT_FAILED": 31,
 		"UNREADABLE":  32,
+		"CONVERSION":  33,
 	}
 )
 
@@ -8063,13 +8067,13 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\btable_id\x18\x02 \x01(\x03R\atableId\x12\x17\n" +
 	"\aview_id\x18\x03 \x01(\x03R\x06viewId\x12\x15\n" +
 	"\x06age_ms\x18\x04 \x01(\x03R\x05ageMs\x12\x18\n" +
-	"\awaiting\x18\x05 \x01(\bR\awaiting\"\xfa\x02\n" +
+	"\awaiting\x18\x05 \x01(\bR\awaiting\"\x8a\x03\n" +
 	"\aFailure\x12.\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1a.dorisgo.fepb.Failure.KindR\x04kind\x12\x19\n" +
 	"\btable_id\x18\x02 \x01(\x03R\atableId\x12!\n" +
 	"\fpartition_id\x18\x03 \x01(\x03R\vpartitionId\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x12\n" +
-	"\x04path\x18\x05 \x01(\tR\x04path\"\xd4\x01\n" +
+	"\x04path\x18\x05 \x01(\tR\x04path\"\xe4\x01\n" +
 	"\x04Kind\x12\v\n" +
 	"\aUNKNOWN\x10\x00\x12\v\n" +
 	"\aPUBLISH\x10\x01\x12\t\n" +
@@ -8089,7 +8093,9 @@ const file_fepb_fe_proto_rawDesc = "" +
 	"\bWAL_DISK\x10\x1e\x12\x0f\n" +
 	"\vROOT_FAILED\x10\x1f\x12\x0e\n" +
 	"\n" +
-	"UNREADABLE\x10 \"\xd1\x02\n" +
+	"UNREADABLE\x10 \x12\x0e\n" +
+	"\n" +
+	"CONVERSION\x10!\"\xd1\x02\n" +
 	"\x0fOrphanPartition\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x0e\n" +
 	"\x02db\x18\x02 \x01(\tR\x02db\x12\x14\n" +
