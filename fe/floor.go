@@ -11,10 +11,13 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/member"
+	"dorisgo/internal/migrate"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
+	"dorisgo/meta/priv"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
+	"dorisgo/sql/translate"
 )
 
 // A frontend serves only at the floor (meta.MinLevel) or above it. The rise to the floor stops all nodes of earlier releases,
@@ -113,3 +116,28 @@ func (s server) WatchCatalog(r *fepb.WatchCatalogRequest, stream fepb.Frontend_W
 	}
 	return s.Server.WatchCatalog(r, stream)
 }
+
+// migrateViews pins the views of early releases, unless an earlier start has left none.
+func (n *Node) migrateViews(ctx context.Context) {
+	if n.Raft.Migrated() {
+		return
+	}
+	done, err := migrate.Views(ctx, n.Raft, n.rootEnv(), n.changer.Change)
+	if err != nil {
+		n.log.Warn("views of an early release stay as they were written until the next start, so a new column could change their meaning", "err", err)
+	}
+	_ = n.Raft.SetMigrated(done) // or else the next start looks again
+}
+
+// migrateSaved is backup.Jobs.Migrate. A view that is invalid yet is left to this frontend's next start.
+func (n *Node) migrateSaved(db string, saved []*meta.Table) {
+	if done := migrate.SavedViews(db, saved, n.rootEnv()); done {
+		return
+	}
+	if err := n.Raft.SetMigrated(false); err != nil {
+		n.log.Warn("an invalid view is restored as it was saved, and no start will pin it", "db", db, "err", err)
+	}
+}
+
+// rootEnv is for translating views without a session.
+func (n *Node) rootEnv() *translate.Env { return n.catalog.NewUser(priv.Root, "").Env() }

@@ -55,7 +55,6 @@ import (
 	"dorisgo/internal/health"
 	"dorisgo/internal/httpport"
 	"dorisgo/internal/machine"
-	"dorisgo/internal/migrate"
 	"dorisgo/internal/origin"
 	"dorisgo/internal/tcp"
 	"dorisgo/meta"
@@ -64,7 +63,6 @@ import (
 	"dorisgo/router"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
-	"dorisgo/sql/translate"
 	"dorisgo/txnmgr"
 )
 
@@ -271,9 +269,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	if err := n.register(ctx); err != nil {
 		return err
 	}
-	if err := migrate.Views(ctx, n.Raft, n.rootEnv(), n.changer.Change); err != nil {
-		n.log.Warn("views of an early release stay as they were written until the next start, so a new column could change their meaning", "err", err)
-	}
+	n.migrateViews(ctx)
 	n.wg.Go(n.applyRootPassword)
 	var isNew bool
 	n.Raft.View(func(st *meta.State) { isNew = len(st.Backends()) == 0 })
@@ -288,9 +284,6 @@ func (n *Node) start(ctx context.Context) (err error) {
 	n.wg.Go(func() { n.readiness.watch(n.ctx, n.MySQL.Dismiss, n.log) })
 	return nil
 }
-
-// rootEnv is for translating views without a session.
-func (n *Node) rootEnv() *translate.Env { return n.catalog.NewUser(priv.Root, "").Env() }
 
 // seenNewerEpoch stops a leader whose directory is from before a recovery that another node has seen.
 func (n *Node) seenNewerEpoch(epoch uint64) {
@@ -355,7 +348,7 @@ func (n *Node) wire(members *member.Members) {
 		variables = map[string]string{"have_ssl": "YES", "have_openssl": "YES"}
 	}
 	ids, backups := &autoid.Filler{Take: n.takeIDs}, &backup.Jobs{Node: n.Raft, Router: &n.router, Beats: n.Reports.Beats, Reserve: n.capacity.Reserve, TakeIDs: n.takeIDs, Dial: n.Backends.Dial, Logger: n.log, Every: cfg.Heartbeat}
-	backups.Migrate = func(db string, saved []*meta.Table) { migrate.SavedViews(db, saved, n.rootEnv()) }
+	backups.Migrate = n.migrateSaved
 	routines := &routineload.Jobs{Node: n.Raft, Dial: n.Backends.Dial, WhiteList: cfg.KafkaBrokers, Router: &n.router, Logger: n.log}
 	n.catalog = &access.Catalog{Node: n.Raft, Leased: n.Raft.HasCatalogLease, SchemaTable: show.SchemaTable, Variables: variables, Logger: n.log}
 	backups.Zone = n.catalog.Zone

@@ -60,3 +60,21 @@ func (n *Node) checkFloor(level uint32, c meta.Command) error {
 	}
 	return nil
 }
+
+// Migrated reports what SetMigrated has last recorded in this directory. It is false after the metadata went back.
+func (n *Node) Migrated() bool {
+	epoch := n.dir.identity().MigratedEpoch
+	return epoch != 0 && epoch == n.who().MetaEpoch
+}
+
+// SetMigrated records whether all that early releases stored is in today's form.
+func (n *Node) SetMigrated(done bool) error {
+	var epoch uint64
+	if done {
+		epoch = n.who().MetaEpoch
+	}
+	return n.dir.change(func(id *identity) error {
+		id.MigratedEpoch = epoch
+		return nil
+	})
+}

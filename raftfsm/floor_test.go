@@ -51,3 +51,33 @@ func TestALeaderBelowTheFloorOnlyRaisesTheLevel(t *testing.T) {
 		})
 	}
 }
+
+func TestADirectoryRemembersItsMigrationForOneEpoch(t *testing.T) {
+	dir := t.TempDir()
+	for i, step := range []struct {
+		change func(*Node) error
+		want   bool
+	}{
+		{func(*Node) error { return nil }, false},
+		{func(n *Node) error { return n.SetMigrated(true) }, true},
+		{func(n *Node) error { return n.SetMigrated(false) }, false},
+		{func(n *Node) error {
+			other := n.who().MetaEpoch + 1
+			return n.dir.change(func(id *identity) error {
+				id.MigratedEpoch = other
+				return nil
+			})
+		}, false},
+	} {
+		n := mustOpen(t, dir, nil)
+		leads(t, n)
+		must(t, step.change(n))
+		mustClose(t, n)
+		n = mustOpen(t, dir, nil)
+		leads(t, n)
+		if got := n.Migrated(); got != step.want {
+			t.Errorf("after step %d and a restart: %t", i, got)
+		}
+		mustClose(t, n)
+	}
+}

@@ -60,6 +60,9 @@ type identity struct {
 	// RecoveredEpoch is the meta epoch that the last recovery of this directory began, after the entry RecoveredIndex.
 	RecoveredEpoch uint64 `json:"recovered_epoch,omitempty"`
 	RecoveredIndex uint64 `json:"recovered_index,omitempty"`
+	// MigratedEpoch is the meta epoch in which the metadata was found to need no more migration. A release that
+	// could store old forms again does not know this field, and so drops it.
+	MigratedEpoch uint64 `json:"migrated_epoch,omitempty"`
 }
 
 // directory keeps the identity of a node, on disk unless path is empty. It is

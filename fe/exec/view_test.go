@@ -62,8 +62,9 @@ func TestViewsOfEarlierReleasesArePinned(t *testing.T) {
 			old.Columns = append(old.Columns, meta.Column{Name: name})
 		}
 		w.do(t, &meta.PutView{DB: "db", View: old})
-		if err := migrate.Views(t.Context(), w, w.server.Catalog.NewUser("root", "").Env(), w.Change); err != nil {
-			t.Fatal(err)
+		done, err := migrate.Views(t.Context(), w, w.server.Catalog.NewUser("root", "").Env(), w.Change)
+		if valid := !strings.Contains(c.query, "missing"); err != nil || done != valid {
+			t.Fatalf("%s: done is %t: %v", c.query, done, err)
 		}
 		must(t, run, c.change)
 		shown := must(t, run, "SHOW CREATE VIEW v")
@@ -79,8 +80,8 @@ func TestViewsInOldBackupsArePinned(t *testing.T) {
 	must(t, run, "CREATE DATABASE db", "CREATE DATABASE saved", "CREATE TABLE saved.t (k INT, n INT)", "CREATE TABLE db.u (j INT)")
 	table, _ := w.server.Catalog.Table("saved", "t")
 	view := &meta.Table{Name: "v", Columns: []meta.Column{{Name: "n"}, {Name: "j"}}, View: &meta.View{Query: "SELECT n, j FROM t, u", Outputs: []string{"n", "j"}}}
-	migrate.SavedViews("db", []*meta.Table{new(*table), view}, w.server.Catalog.NewUser("root", "").Env())
-	if got := view.View.Query; got != "SELECT `t`.`n`, `u`.`j` FROM t, u" {
-		t.Error(got)
+	done := migrate.SavedViews("db", []*meta.Table{new(*table), view}, w.server.Catalog.NewUser("root", "").Env())
+	if got := view.View.Query; !done || got != "SELECT `t`.`n`, `u`.`j` FROM t, u" {
+		t.Error(done, got)
 	}
 }

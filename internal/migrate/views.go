@@ -14,17 +14,21 @@ import (
 // A new column of a table could change the meaning of a view that is stored as it was written. So such a view gets the
 // text that CREATE VIEW would store today. One that is invalid stays as it is, until a later start finds it valid.
 
-// Views pins the views of a catalog. env must be that of a user who may read all tables.
-func Views(ctx context.Context, catalog meta.Viewer, env *translate.Env, change func(context.Context, meta.Command) (meta.Result, error)) (failed error) {
+// Views pins the views of a catalog. env must be that of a user who may read all tables. done is false if one is left
+// for a later call.
+func Views(ctx context.Context, catalog meta.Viewer, env *translate.Env, change func(context.Context, meta.Command) (meta.Result, error)) (done bool, failed error) {
 	var views []*meta.PutView
 	catalog.View(func(st *meta.State) {
 		for _, v := range st.Relations(0) {
 			views = append(views, &meta.PutView{DB: st.Database(v.DBID).Name, View: v, Mode: meta.AlterView})
 		}
 	})
+	done = true
 	for _, c := range views {
 		v := c.View
-		c.View = pinned(c.DB, v, env)
+		next, valid := pinned(c.DB, v, env)
+		done = done && valid
+		c.View = next
 		if c.View == v {
 			continue
 		}
@@ -34,27 +38,31 @@ func Views(ctx context.Context, catalog meta.Viewer, env *translate.Env, change 
 			failed = errors.Join(failed, fmt.Errorf("view %s.%s: %w", c.DB, v.Name, err))
 		}
 	}
-	return failed
+	return done && failed == nil, failed
 }
 
 // SavedViews is Views for the tables and views of a backup, which are about to be restored into a database.
-func SavedViews(db string, saved []*meta.Table, env *translate.Env) {
+func SavedViews(db string, saved []*meta.Table, env *translate.Env) (done bool) {
 	env.ViewCatalog = afterRestore{env.ViewCatalog, db, saved}
+	done = true
 	for _, v := range saved {
-		v.View = pinned(db, v, env).View
+		next, valid := pinned(db, v, env)
+		done = done && valid
+		v.View = next.View
 	}
+	return done
 }
 
 // pinned returns v itself if there is nothing to change.
-func pinned(db string, v *meta.Table, env *translate.Env) *meta.Table {
+func pinned(db string, v *meta.Table, env *translate.Env) (_ *meta.Table, valid bool) {
 	if v.View == nil {
-		return v
+		return v, true
 	}
 	next, invalid := translate.PinView(db, v, env)
 	if invalid != nil || next.View.Query == v.View.Query {
-		return v
+		return v, invalid == nil
 	}
-	return next
+	return next, true
 }
 
 // afterRestore is a catalog with more tables in one database.
