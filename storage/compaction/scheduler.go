@@ -21,7 +21,7 @@ type Tablets interface {
 	Compact(ctx context.Context, id int64, sizes tablet.Sizes) (bool, error)
 	// Rowsets counts all rowsets of a tablet, and those that are not flushed yet.
 	Rowsets(id int64) (all, inline int)
-	// Backlog is by how many the files that a tablet has still to merge exceed those of one merge.
+	// Backlog is by how many the files that a tablet has still to merge exceed those of one merge. Only the sign of a negative one counts.
 	Backlog(id int64) int
 	// Err is why no more work can be done, nil while some can.
 	Err() error

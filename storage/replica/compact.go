@@ -249,7 +249,11 @@ func (t *Replica) Backlog() int {
 	if regroups {
 		return t.env.Policy.RegroupBacklog(&t.graph)
 	}
-	return max(t.env.Policy.Backlog(&t.graph), t.runs.Len()-keyrun.Crowd)
+	runs := t.runs.Len() - keyrun.Crowd
+	if files := t.graph.Len() - t.inline; files < t.env.Policy.MinFiles { // each write asks, and the inline rowsets may be hundreds
+		return max(-1, runs)
+	}
+	return max(t.env.Policy.Backlog(&t.graph), runs)
 }
 
 // WantOverdue asks for a compaction if a time series or a purge has waited long enough, or DELETEs have become visible.

@@ -41,6 +41,9 @@ func Sized(memory int64) Codec {
 	return Codec{GroupBytes: parquet.GroupBytes(memory), SortBytes: int(min(max(memory/8, 1<<20), 64<<20))}
 }
 
+// FillsSort reports whether some rows take all the memory of a sort.
+func (c Codec) FillsSort(rows *block.Block) bool { return rows.Bytes() >= c.SortBytes }
+
 func (c Codec) sort(ctx context.Context, cols []value.Column, blocks Blocks, keys []int) (*extsort.Sorter, error) {
 	o := extsort.Options{FS: c.FS, Dir: c.TempDir, RunBytes: c.SortBytes, PieceBytes: c.GroupBytes}
 	return extsort.Sort(ctx, o, value.Types(cols), blocks, keys)

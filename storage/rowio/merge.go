@@ -3,6 +3,7 @@ package rowio
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"dorisgo/block"
 	"dorisgo/storage/rowfile"
@@ -10,6 +11,9 @@ import (
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
 )
+
+// flushed are blocks for the rows of a flush. New memory for each would cost more than to decode them.
+var flushed = sync.Pool{New: func() any { return new(block.Block) }}
 
 // Merge writes the file of a flush or compaction, as Store.WriteFile does: the live rows of some of the
 // rowsets, which are all inline or all files, but for DELETEs. out begins with the sum of their rows and bytes.
@@ -19,7 +23,9 @@ func (s *Live) Merge(ctx context.Context, inputs []*tablet.Rowset, out *tablet.R
 		spec.Limit = rowfile.ForMerge(&out.RepeatsKeys)
 		spec.Runs, err = s.RunsOf(ctx, inputs)
 	} else {
-		err = s.planMerge(ctx, spec, inputs, out)
+		rows := flushed.Get().(*block.Block)
+		defer flushed.Put(rows)
+		err = s.planMerge(ctx, spec, inputs, out, rows)
 	}
 	if err != nil {
 		return nil, err
@@ -27,8 +33,8 @@ func (s *Live) Merge(ctx context.Context, inputs []*tablet.Rowset, out *tablet.R
 	return s.Store.WriteFile(ctx, &out.Record, spec)
 }
 
-// planMerge completes the spec of a merge that folds nothing, and counts its rows in out.
-func (s *Live) planMerge(ctx context.Context, spec *rowfile.Spec, inputs []*tablet.Rowset, out *tablet.Rowset) error {
+// planMerge completes the spec of a merge that folds nothing, and counts its rows in out. Inline rows are decoded into spare.
+func (s *Live) planMerge(ctx context.Context, spec *rowfile.Spec, inputs []*tablet.Rowset, out *tablet.Rowset, spare *block.Block) error {
 	spec.SortKey = rowset.KeyColumns(out.Columns)
 	unique := s.Unique()
 	if unique {
@@ -41,6 +47,7 @@ func (s *Live) planMerge(ctx context.Context, spec *rowfile.Spec, inputs []*tabl
 		switch {
 		case err != nil:
 			return err
+		case unique && in.Addressed() && s.dead[in] == nil && keepAll(in, out.Columns) == nil: // its row groups may be copied
 		case unique:
 			filters[in] = keepLive(in, asStored(in, in.Columns), out.Columns, s.dead[in])
 		case left < in.Rows:
@@ -54,12 +61,33 @@ func (s *Live) planMerge(ctx context.Context, spec *rowfile.Spec, inputs []*tabl
 		}
 	}
 	if spec.Inputs == nil {
-		spec.Blocks = s.keptInline(ctx, inputs, value.Types(spec.Columns), false, func(rs *tablet.Rowset) rowfile.Filter { return filters[rs] })
+		spare.Reuse(value.Types(spec.Columns))
+		spec.Blocks = s.sortRuns(ctx, inputs, filters, spare)
 	}
 	if rows < out.Rows {
 		out.Rows, out.Bytes = rows, int64(float64(out.Bytes)*float64(rows)/float64(out.Rows))
 	}
 	return nil
+}
+
+// sortRuns yields the rows of inline rowsets in as few blocks as the memory of a sort allows, since it must otherwise
+// copy them into one. The first block is rows.
+func (s *Live) sortRuns(ctx context.Context, inputs []*tablet.Rowset, filters map[*tablet.Rowset]rowfile.Filter, rows *block.Block) rowfile.Blocks {
+	return sequence(func(emit func(*block.Block) error) error {
+		err := s.eachInline(ctx, inputs, func(rs *tablet.Rowset, data []byte) error {
+			if s.Store.Codec.FillsSort(rows) {
+				if err := emit(rows); err != nil {
+					return err
+				}
+				rows = block.New(rows.Types())
+			}
+			return appendKept(rows, rs, data, filters[rs])
+		})
+		if err != nil {
+			return err
+		}
+		return emit(rows)
+	})
 }
 
 // keepAll gives a rowset's rows the columns cols. It is nil if they have them, so that they can be copied.

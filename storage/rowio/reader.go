@@ -114,28 +114,17 @@ func sequence[T any](walk func(emit func(T) error) error) iter.Seq2[T, error] {
 	}
 }
 
-// ReadInline is Read for many inline rowsets. A block is valid only until the next.
+// ReadInline is Read for many inline rowsets. A block has several, since most are tiny, and is valid only until the next.
 func (r *Reader) ReadInline(ctx context.Context, rowsets []*tablet.Rowset, cols []value.Column) rowfile.Blocks {
-	return r.keptInline(ctx, rowsets, value.Types(cols), true, func(rs *tablet.Rowset) rowfile.Filter { return keepAll(rs, cols) })
-}
-
-// keptInline yields several rowsets in one block, since most are tiny. With reuse, a block is valid
-// only until the next.
-func (r *Reader) keptInline(ctx context.Context, inputs []*tablet.Rowset, types []value.Type, reuse bool, filterOf func(*tablet.Rowset) rowfile.Filter) rowfile.Blocks {
 	const enough = 256 << 10 // bytes
 	return sequence(func(emit func(*block.Block) error) error {
-		out := block.New(types)
-		err := r.eachInline(ctx, inputs, func(rs *tablet.Rowset, data []byte) error {
-			if err := appendKept(out, rs, data, filterOf(rs)); err != nil || out.Bytes() < enough {
+		out := block.New(value.Types(cols))
+		err := r.eachInline(ctx, rowsets, func(rs *tablet.Rowset, data []byte) error {
+			if err := appendKept(out, rs, data, keepAll(rs, cols)); err != nil || out.Bytes() < enough {
 				return err
 			}
-			err := emit(out)
-			if reuse {
-				out.Reset()
-			} else {
-				out = block.New(types)
-			}
-			return err
+			defer out.Reset()
+			return emit(out)
 		})
 		if err != nil {
 			return err

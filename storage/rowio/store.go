@@ -38,6 +38,7 @@ type Codec interface {
 	Read(ctx context.Context, f rowfile.File, cols []value.Column) rowfile.Blocks
 	Fold(ctx context.Context, runs []rowfile.Run, cols []value.Column, limit rowfile.Limiter) rowfile.Blocks
 	RefuseLarge() rowfile.Limiter
+	FillsSort(rows *block.Block) bool
 }
 
 // Converter rewrites a rowset's file with the same rows if it is in a form that no reader here knows. Before the new file takes
