@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"iter"
+	"slices"
 	"strings"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
@@ -98,11 +99,17 @@ const manySelects = 32
 func (r *Rows) start(q *Query) error {
 	sql, rangeJoin := strings.CutPrefix(q.SQL, rangeJoinHint)
 	sizes := make([]int64, len(q.Tables))
-	for i, in := range q.Tables {
+	tables, ordered := slices.Clone(q.Tables), len(q.Tables) > 1
+	if ordered && !rangeJoin {
+		few, stop := holdFew(tables)
+		defer stop()
+		ordered = !few
+	}
+	for i, in := range tables {
 		if rangeJoin {
 			in.countRows(&sizes[i])
 		}
-		if err := r.conn.create(r.ctx, in, q); err != nil {
+		if err := r.conn.create(r.ctx, in, ordered); err != nil {
 			return err
 		}
 	}

@@ -63,10 +63,10 @@ type TableInput struct {
 	Keys []value.Column
 }
 
-// create makes a relation of q on the query's connection.
-func (c *conn) create(ctx context.Context, in TableInput, q *Query) error {
+// create makes a relation on the query's connection. ordered says that the query has joins whose order matters.
+func (c *conn) create(ctx context.Context, in TableInput, ordered bool) error {
 	if len(in.Columns) == 0 && in.Rows != nil {
-		return c.createFrom(ctx, &in, len(q.Tables) == 1)
+		return c.createFrom(ctx, &in, !ordered)
 	}
 	if len(in.Columns) == 0 {
 		return fmt.Errorf("duck: relation %q has no columns", in.Name)
@@ -75,7 +75,7 @@ func (c *conn) create(ctx context.Context, in TableInput, q *Query) error {
 		return err
 	}
 	// A table has the statistics by which joins are ordered, and it can spill.
-	copied := in.Rows != nil || len(in.Blocks) > 0 && (len(q.Tables) > 1 || !in.Prefiltered)
+	copied := in.Rows != nil || len(in.Blocks) > 0 && (ordered || !in.Prefiltered)
 	if len(in.Files)+len(in.Runs) == 0 {
 		if !copied {
 			return c.feed(ctx, in, resultBytes)
@@ -132,12 +132,8 @@ func (c *conn) createFrom(ctx context.Context, in *TableInput, mayFeed bool) err
 	if err := c.createTable(ctx, in.Name, cols); err != nil {
 		return err
 	}
-	_, err = c.fillTable(ctx, in.Name, cols, func(yield func(*block.Block, error) bool) {
-		ok = yield(few, nil)
-		for ok && yield(b, err) && err == nil {
-			b, err, ok = next()
-		}
-	})
+	rest := TableInput{Blocks: []*block.Block{few}, Rows: resumed(b, err, next)}
+	_, err = c.fillTable(ctx, in.Name, cols, rest.HotRows())
 	return err
 }
 

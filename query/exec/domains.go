@@ -8,11 +8,26 @@ import (
 	"dorisgo/query/duck"
 	"dorisgo/rpc/bepb"
 	"dorisgo/value"
+	"dorisgo/value/domain"
 )
 
 // withinDomains reports whether all rows of a relation come from a tablescan.Reader, which applies the domains and the searches exactly.
 func withinDomains(t *bepb.QueryTable, in *duck.TableInput) bool {
 	return !t.Plain && t.Blocks == nil && t.Parts == nil && in.Files == nil && in.Runs == nil
+}
+
+// within returns the rows of b whose values are in the domains, as a scan would.
+func within(b *block.Block, domains domain.Columns) *block.Block {
+	for column, set := range domains {
+		c := b.Col(column)
+		b = b.Where(func(row int) bool {
+			if c.IsNull(row) {
+				return set.Null
+			}
+			return set.Overlaps(c.Raw(row), c.Raw(row))
+		})
+	}
+	return b
 }
 
 // sendPicks sends the result of pickWithoutEngine. It reports false, and has done nothing, if the query is for the engine.

@@ -338,7 +338,7 @@ func (e *Executor) sendRelation(ctx context.Context, in *duck.TableInput, pins p
 
 // input pins a relation's tablets here, and prepares the queries for its other rows.
 func (f *fragment) input(ctx context.Context, t *bepb.QueryTable) (*duck.TableInput, error) {
-	in := &duck.TableInput{Name: t.Name, Columns: schema.FromPB(t.Columns), Keys: schema.FromPB(t.Keys), Prefiltered: !t.Plain && t.Blocks == nil}
+	in := &duck.TableInput{Name: t.Name, Columns: schema.FromPB(t.Columns), Keys: schema.FromPB(t.Keys), Prefiltered: !t.Plain}
 	if err := f.addTablets(ctx, in, t); err != nil {
 		return nil, err
 	}
@@ -347,7 +347,7 @@ func (f *fragment) input(ctx context.Context, t *bepb.QueryTable) (*duck.TableIn
 		if _, err := block.DecodeAppend(b, p); err != nil {
 			return nil, err
 		}
-		in.Blocks = append(in.Blocks, b)
+		in.Blocks = append(in.Blocks, within(b, schema.DomainFromPB(t.Domains, in.Columns)))
 	}
 	if len(t.Parts) > 0 {
 		in.Rows = then(in.Rows, f.partRows(ctx, t.Parts))
