@@ -505,8 +505,12 @@ func TestLoaderErrors(t *testing.T) {
 		{doriserr.New(doriserr.Unknown, "the leader did not answer"), ingest.StatusUnknown, "[INTERNAL_ERROR]the leader did not answer"},
 	} {
 		r.f.groupErr = tt.err
-		if rep := r.put("1,a,2\n", "group_commit", "sync_mode"); rep.load.Status != tt.status || rep.load.Message != tt.message || rep.load.NumberLoadedRows != 0 {
+		rep := r.put("1,a,2\n", "group_commit", "sync_mode")
+		if rep.load.Status != tt.status || rep.load.Message != tt.message || rep.load.NumberLoadedRows != 0 {
 			t.Errorf("%v: %s", tt.err, rep.text)
+		}
+		if marked := strings.Contains(rep.text, `"Retryable": true`); marked != doriserr.Is(tt.err, doriserr.SchemaChanged) {
+			t.Errorf("%v: Retryable is %v", tt.err, marked)
 		}
 	}
 }

@@ -316,6 +316,9 @@ func TestLoadChecks(t *testing.T) {
 			if res.StatusCode != tt.status || !strings.HasPrefix(body, tt.body) {
 				t.Errorf("%d %s\nwant %d %s", res.StatusCode, body, tt.status, tt.body)
 			}
+			if after := res.Header.Get("Retry-After"); (after != "") != doriserr.Is(tt.route, doriserr.NoBackend) {
+				t.Errorf("Retry-After is %q", after)
+			}
 		})
 	}
 }

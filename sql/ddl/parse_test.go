@@ -101,7 +101,7 @@ func TestParse(t *testing.T) {
 		{"kill 12", &Kill{ID: 12}},
 		{"kill connection 12", &Kill{ID: 12}},
 		{"kill query 12", &Kill{Query: true, ID: 12}},
-		{"kill query 'ab-cd'", &Kill{Query: true, QueryID: "ab-cd"}},
+		{"kill query 7", &Kill{Query: true, ID: 7}},
 		{"lock tables a read local, d.b as x low_priority read", &LockTables{}},
 		{"unlock tables", &UnlockTables{}},
 		{"alter table t disable keys", &AlterTableKeys{TableName{Table: "t"}}},
@@ -370,6 +370,7 @@ func TestRefused(t *testing.T) {
 		"set property for u 'quota.normal'='1'":     "user property quota.normal is not supported",
 		"create user u password_reuse interval 1":   "user option PASSWORD_REUSE is not supported",
 		"grant grant_priv on resource 'r' to u":     "GRANT ON RESOURCE is not supported",
+		"kill query 'ab-cd'":                        "KILL by a query id is not supported: give the connection's Id",
 		"clean profile":                             "CLEAN PROFILE is not supported",
 	} {
 		_, err := Parse(sql)

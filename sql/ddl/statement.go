@@ -283,12 +283,10 @@ type (
 	}
 )
 
-// Kill is KILL [CONNECTION] id, or KILL QUERY id; QueryID is set if the id is
-// quoted.
+// Kill is KILL [CONNECTION] id, or KILL QUERY id.
 type Kill struct {
-	Query   bool
-	ID      int64
-	QueryID string
+	Query bool
+	ID    int64
 }
 
 // LockTables and UnlockTables are accepted and lock nothing, as in Doris. Sync does

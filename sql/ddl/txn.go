@@ -67,8 +67,7 @@ func (p *parser) kill() Statement {
 		p.Accept("CONNECTION")
 	}
 	if p.Peek().Kind == token.String {
-		s.QueryID = p.Str()
-		return s
+		p.refuseWithAdvice("KILL by a query id", "give the connection's Id in SHOW PROCESSLIST, without quotes")
 	}
 	s.ID = p.integer()
 	return s
