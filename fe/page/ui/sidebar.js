@@ -77,12 +77,18 @@ function tables() {
   ];
 }
 
+/**
+ * rowCount leaves out a zero, which a table also has until its backends report its first rows.
+ * @param {Relation} t
+ */
+const rowCount = t => t.rows ? short(t.rows) : '';
+
 /** @param {Relation} t */
 function table(t) {
   const key = fullName(t.database, t.table), open = opened.get(key), names = {'data-db': t.database, 'data-table': t.table};
   return h('div', {'data-key': key},
     h('button.item.fold', {'data-do': 'toggleTable', ...names, 'aria-expanded': !!open, title: t.table},
-      h('span', t.table), h('small', t.buckets ? t.rows != null && short(t.rows) : 'view')),
+      h('span', t.table), h('small', t.buckets ? rowCount(t) : 'view')),
     open && h('div.inside',
       open.error && notice('bad', open.error),
       open.columns?.map(c => h('button.item', {'data-do': 'insert', 'data-text': sqlName(c.name), title: `Insert ${c.name} (${c.type})`}, h('code', c.name), h('small', c.type))),
