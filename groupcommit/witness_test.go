@@ -358,6 +358,9 @@ func TestAParkedCopyIsInspected(t *testing.T) {
 				a.spoil(spoil)
 				c.settle()
 				wantRows(t, c.fsm, 1, 0, 1, 2)
+				if n := a.Counters().ReplayFailures.Load(); n > 0 {
+					t.Errorf("the origin tried to replay its damaged file %d times before it told the witness", n)
+				}
 			})
 		})
 	}
