@@ -304,7 +304,7 @@ func (f frontend) Health(context.Context) (h fehttp.Health, err error) {
 // Bootstrap implements fehttp.Frontend.
 func (f frontend) Bootstrap(context.Context) (fehttp.Bootstrap, error) {
 	b := fehttp.Bootstrap{
-		Accepts: f.n.cfg.Pool.Self().Accepts, Ready: true, ReplayedJournalID: f.n.Raft.AppliedIndex(), QueryPort: tcp.Port(f.n.cfg.MySQL), RPCPort: f.n.cfg.RPCPort, Version: f.n.cfg.Version,
+		Accepts: f.n.cfg.Pool.Self().Accepts, Ready: f.n.readiness.open() == nil, ReplayedJournalID: f.n.Raft.AppliedIndex(), QueryPort: tcp.Port(f.n.cfg.MySQL), RPCPort: f.n.cfg.RPCPort, Version: f.n.cfg.Version,
 		FlightPort: tcp.Port(f.n.cfg.Flight),
 	}
 	f.n.Raft.View(func(st *meta.State) { b.ClusterID = st.ClusterID() })

@@ -137,7 +137,7 @@ var paths = []path{
 	}, (*Server).setConfig, false},
 	{route.Doc{
 		Pattern: "GET /api/bootstrap",
-		Does:    "Reports whether this frontend is ready. With the cluster's id as `cluster_id` and the cluster token as `token` in the URL, it also returns the frontend's ports, version and position in the metadata log. With a login instead, it returns only `queryPort` and `arrowFlightSqlPort`.",
+		Does:    "Reports whether this frontend has joined its cluster. With the cluster's id as `cluster_id` and the cluster token as `token` in the URL, it also returns the frontend's ports, version and position in the metadata log. With a login instead, it returns only `queryPort` and `arrowFlightSqlPort`.",
 		Example: "/api/bootstrap",
 		Answer:  `{"msg":"success","code":0,"data":{"replayedJournalId":0,"queryPort":9030,"rpcPort":0,"arrowFlightSqlPort":0,"version":""},"count":0}`,
 	}, (*Server).bootstrap, false},
