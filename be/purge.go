@@ -8,7 +8,7 @@ import (
 )
 
 // purge removes deleted and replaced values from the disks. It may take hours, so a stop does not wait for it.
-func (n *Node) purge(ctx context.Context, r *bepb.PurgeRequest) error {
+func (n *Node) purge(ctx context.Context, r *bepb.PurgeRequest) (keepsDeletes bool, _ error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(n.stopping, cancel)()

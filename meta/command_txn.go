@@ -499,6 +499,10 @@ func (c *Tick) apply(s *State) (Result, error) {
 	if c.ShortenLogs {
 		s.book.ShortenLogs(c.WallMs, s.IsAlive, placement{s})
 	}
+	for tableID, partitionID := range s.agingDeletes {
+		_, committed, _, _ := s.book.Versions(partitionID)
+		s.book.AgeDeletes(tableID, partitionID, committed)
+	}
 	s.sweepPartitions(c.WallMs)
 	if s.sweepRecycled(c.WallMs) {
 		s.catalogIndex = s.index

@@ -33,6 +33,7 @@ import (
 //   - an account remembers the logins to the web page that have ended;
 //   - a transaction may have DELETEs by predicate, in the same version as its rows;
 //   - a commit may have derived tokens, and a label outlives its transaction;
+//   - deletes with a sequence value age without commits;
 //   - a running backend can report that the only WAL of a group is gone;
 //   - a draft may bring its barrier, and full publish logs refuse the commits that wait for a dead backend;
 //   - all nodes have a cluster token and encrypt, and backends check where a login comes from.

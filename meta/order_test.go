@@ -2,6 +2,7 @@ package meta
 
 import (
 	"bytes"
+	"slices"
 	"testing"
 
 	"dorisgo/doriserr"
@@ -61,4 +62,48 @@ func TestDeletesWithASequenceAge(t *testing.T) {
 	r.s.book.ForgetDeletes(r.table("u").Partitions[0].ID, 7)
 	r.do(&Tick{DeltaMs: txn.DeleteKeepMs, Term: 1})
 	r.wantRank(r.begin("u", "f", nil), 0, 7)
+}
+
+func TestDeletesAgeWithoutCommits(t *testing.T) {
+	for name, c := range map[string]struct {
+		level    uint32
+		sequence string
+		// group says that an async group begins before the deletes, and stays undecided.
+		group bool
+		// forgotten is the version after each tick. The first follows the commits at once.
+		forgotten []int64
+		// runs says that the clock has to run in the end.
+		runs bool
+	}{
+		"quiet table":       {PurgeLevel, "k", false, []int64{0, 0, 2, 2, 3, 3, 3}, false},
+		"rows in a WAL":     {PurgeLevel, "k", true, []int64{0, 0, 0, 0, 0, 0, 0}, true},
+		"during an upgrade": {PurgeLevel - 1, "k", false, []int64{0, 0, 0, 0, 0, 0, 0}, false},
+		"no sequence":       {PurgeLevel, "", false, []int64{0, 0, 0, 0, 0, 0, 0}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := uniqueRoom(t, c.sequence)
+			r.s.featureLevel = c.level
+			r.do(&Tick{DeltaMs: txn.DeleteKeepMs, Term: 1})
+			if c.group {
+				r.begin("u", "group_commit_1", &txn.GroupRecord{Async: true, LifeMs: 10})
+			}
+			for _, label := range []string{"a", "b"} {
+				r.do(r.commit(r.begin("u", label, nil), r.table("u")))
+			}
+			r.do(&Tick{DeltaMs: 1, Term: 1})
+			for i, want := range c.forgotten {
+				got := r.s.ForgottenDeletes(r.table("u").Partitions[0].ID)
+				if got != want {
+					t.Errorf("after %d ticks the deletes are forgotten through version %d, want %d", i+1, got, want)
+				}
+				if _, runs := r.s.NextDeadline(); !runs && got < slices.Max(c.forgotten) {
+					t.Errorf("the clock stands still after %d ticks", i+1)
+				}
+				r.do(&Tick{DeltaMs: txn.DeleteKeepMs / 2, Term: 1})
+			}
+			if _, runs := r.s.NextDeadline(); runs != c.runs {
+				t.Errorf("the clock runs in the end: %t", runs)
+			}
+		})
+	}
 }

@@ -192,6 +192,10 @@ func (s *State) NextDeadline() (ms int64, ok bool) {
 			take(s.book.Clock() + ErasedGrace.Milliseconds())
 		}
 	}
+	for range s.agingDeletes { // likewise
+		take(s.book.Clock() + txn.DeleteKeepMs)
+		break
+	}
 	keep := s.trashMs()
 	for _, d := range s.recycledDBs {
 		take(d.DroppedFSM + keep)

@@ -353,7 +353,8 @@ func TestAReplacedValueLeavesTheRowStore(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		stopped := make(chan error)
 		go func() { stopped <- r.Run(ctx) }()
-		check(t, r.Purge(ctx, storage.Purge{Partitions: map[int64]storage.PurgeVersions{r.Replicas()[0].PartitionID: {Through: 3}}}))
+		_, err := r.Purge(ctx, storage.Purge{Partitions: map[int64]storage.PurgeVersions{r.Replicas()[0].PartitionID: {Through: 3}}})
+		check(t, err)
 		cancel()
 		check(t, <-stopped)
 		if found := filesWith(t, r.o.FS, "/r1", binary.LittleEndian.AppendUint64(nil, secret)[:7]); found != nil {

@@ -35,8 +35,8 @@ type UrgentPurge struct {
 	EndPins func()
 }
 
-// Purge goes on after an error, and returns the first.
-func (e *Engine) Purge(ctx context.Context, p Purge) (failed error) {
+// Purge goes on after an error, and returns the first. An urgent one reports whether it had to keep the key of a delete.
+func (e *Engine) Purge(ctx context.Context, p Purge) (keepsDeletes bool, failed error) {
 	grace, rest := urgentGrace, func() {}
 	if p.Urgent == nil {
 		grace, rest = e.opts.StaleSweep, rests(ctx)
@@ -55,13 +55,18 @@ func (e *Engine) Purge(ctx context.Context, p Purge) (failed error) {
 	}
 	rewritten := e.opts.Now()
 	if !retry.Sleep(ctx, grace) {
-		return context.Cause(ctx)
+		return false, context.Cause(ctx)
 	}
 	if p.Urgent == nil {
 		rest = rests(ctx) // the grace was no work
 	}
 	for _, t := range tablets {
 		failed = cmp.Or(failed, e.purgeLeftovers(ctx, t, p, rewritten))
+		if v := p.Partitions[t.PartitionID]; p.Urgent != nil && t.Unique() && v.Forget < v.Through && !keepsDeletes {
+			var err error
+			keepsDeletes, err = t.HasDeletes(v.Forget)
+			failed = cmp.Or(failed, err)
+		}
 		rest()
 	}
 	if p.Urgent != nil {
@@ -82,7 +87,7 @@ func (e *Engine) Purge(ctx context.Context, p Purge) (failed error) {
 		failed = cmp.Or(failed, err)
 	}
 	e.env.Keys.Cache.RemoveGarbage()
-	return failed
+	return keepsDeletes, failed
 }
 
 // purgeLeftovers removes the rowsets that were replaced by some time, and the old entries of a key index.

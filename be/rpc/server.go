@@ -66,7 +66,7 @@ type Server struct {
 	// Index runs BuildIndex.
 	Index func(context.Context, *bepb.BuildIndexRequest) error
 	// PurgeDisks runs Purge.
-	PurgeDisks func(context.Context, *bepb.PurgeRequest) error
+	PurgeDisks func(context.Context, *bepb.PurgeRequest) (keepsDeletes bool, _ error)
 	// Resource runs UseResource.
 	Resource func(context.Context, *bepb.ResourceRequest) (*bepb.ResourceReply, error)
 	// Stopping ends the calls that wait for S3, or else a graceful stop would wait for them.
@@ -122,7 +122,8 @@ func (s *Server) BuildIndex(ctx context.Context, r *bepb.BuildIndexRequest) (*be
 
 // Purge implements bepb.BackendServer. It changes no row, so any frontend may ask.
 func (s *Server) Purge(ctx context.Context, r *bepb.PurgeRequest) (*bepb.PurgeReply, error) {
-	return &bepb.PurgeReply{}, s.PurgeDisks(ctx, r)
+	keeps, err := s.PurgeDisks(ctx, r)
+	return &bepb.PurgeReply{KeepsDeletes: keeps}, err
 }
 
 // Register makes a server offer what s does.

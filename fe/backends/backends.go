@@ -340,9 +340,8 @@ func (b *Backends) BuildIndex(ctx context.Context, be *meta.Backend, r *bepb.Bui
 }
 
 // Purge has a BE remove deleted and replaced values from its disks.
-func (b *Backends) Purge(ctx context.Context, be *meta.Backend, r *bepb.PurgeRequest) error {
-	_, err := call(ctx, b, be, bepb.BackendClient.Purge, r)
-	return err
+func (b *Backends) Purge(ctx context.Context, be *meta.Backend, r *bepb.PurgeRequest) (*bepb.PurgeReply, error) {
+	return call(ctx, b, be, bepb.BackendClient.Purge, r)
 }
 
 // MeasureTablet asks a BE what a replica holds.

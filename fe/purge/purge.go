@@ -25,10 +25,12 @@ const (
 	poll         = time.Hour
 )
 
+var errKeepsDeletes = errors.New("it remembers deleted keys, so that late rows cannot bring them back")
+
 // Purger is safe for concurrent use.
 type Purger struct {
 	View   func(func(*meta.State))
-	Call   func(context.Context, *meta.Backend, *bepb.PurgeRequest) error
+	Call   func(context.Context, *meta.Backend, *bepb.PurgeRequest) (*bepb.PurgeReply, error)
 	Logger *slog.Logger
 }
 
@@ -82,10 +84,17 @@ func (p *Purger) Now(ctx context.Context, t *meta.Table, parts []*meta.Partition
 			r.TabletIds = append(r.TabletIds, tablet.ID)
 		}
 	}
-	if err := errors.Join(p.ask(ctx, backends, r)...); err != nil {
+	errs := p.ask(ctx, backends, r)
+	failed := func(err error) bool { return err != nil && !errors.Is(err, errKeepsDeletes) }
+	switch err := errors.Join(errs...); {
+	case err == nil:
+		return nil
+	case t.Sequence() != "" && !slices.ContainsFunc(errs, failed):
+		return doriserr.New(doriserr.Blocked, "table %s still has the keys of its recent deletes, so that late rows cannot bring them back; "+
+			"its other deleted values are gone. Those keys leave by themselves within ten days of their delete, or run the statement again after six", t.Name)
+	default:
 		return doriserr.New(doriserr.Blocked, "some deleted values of table %s may still be stored, so run the statement again later: %s", t.Name, err)
 	}
-	return nil
 }
 
 func (p *Purger) add(r *bepb.PurgeRequest, t *meta.Table, parts []*meta.Partition) {
@@ -106,9 +115,13 @@ func (p *Purger) ask(ctx context.Context, backends []*meta.Backend, r *bepb.Purg
 	var calls sync.WaitGroup
 	for i, be := range backends {
 		calls.Go(func() {
+			var reply *bepb.PurgeReply
 			err := errors.New("it is not alive")
 			if be.Alive {
-				err = p.Call(ctx, be, r)
+				reply, err = p.Call(ctx, be, r)
+			}
+			if reply.GetKeepsDeletes() {
+				err = errKeepsDeletes
 			}
 			if err != nil {
 				errs[i] = fmt.Errorf("backend %d: %w", be.ID, err)

@@ -30,14 +30,14 @@ func TestWhenBackendsArePurged(t *testing.T) {
 				l, began := upkeeptest.New(t, c.level), time.Now()
 				var mu sync.Mutex
 				hours := map[int64][]int{}
-				p := &Purger{View: l.View, Logger: l.Logger, Call: func(_ context.Context, be *meta.Backend, _ *bepb.PurgeRequest) error {
+				p := &Purger{View: l.View, Logger: l.Logger, Call: func(_ context.Context, be *meta.Backend, _ *bepb.PurgeRequest) (*bepb.PurgeReply, error) {
 					mu.Lock()
 					defer mu.Unlock()
 					hours[be.ID] = append(hours[be.ID], int(time.Since(began).Hours()))
 					if len(hours[be.ID]) == c.fails {
-						return errors.New("no room")
+						return nil, errors.New("no room")
 					}
-					return nil
+					return &bepb.PurgeReply{}, nil
 				}}
 				ctx, cancel := context.WithTimeout(t.Context(), 7*24*time.Hour)
 				defer cancel()

@@ -130,7 +130,7 @@ func (b *Book) rank(t *Txn, r *Commit) {
 		case into.Ordered:
 			pc.CountsAs, pc.Forget = t.CountsAs(pc.PartitionID), b.pass(t, into.TableID, pc)
 		case into.Sequenced && !r.KeepDeletes:
-			pc.Forget = b.ageDeletes(into.TableID, pc)
+			pc.Forget = b.AgeDeletes(into.TableID, pc.PartitionID, pc.Version)
 		case r.Oldest:
 			pc.CountsAs = FirstVersion
 		}
@@ -157,16 +157,16 @@ func (b *Book) pass(t *Txn, tableID int64, pc *PartitionCommit) (lowest int64) {
 	return max(lowest, b.part(pc.PartitionID).deletes.Forgotten)
 }
 
-// ageDeletes returns the version through which deletes are forgotten. They do not age
+// AgeDeletes returns the version through which deletes are forgotten, given the partition's last one. They do not age
 // while rows wait in a WAL.
-func (b *Book) ageDeletes(tableID int64, pc *PartitionCommit) int64 {
+func (b *Book) AgeDeletes(tableID, partitionID, last int64) int64 {
 	now := b.clock
 	if groups := b.uncommitted(tableID); len(groups) > 0 {
 		now = groups[0].DeadlineFSM - groups[0].TimeoutMs
 	}
-	d := &b.part(pc.PartitionID).deletes
+	d := &b.part(partitionID).deletes
 	if now-d.Since >= DeleteKeepMs {
-		*d = Deletes{Forgotten: d.Next, Next: pc.Version, Since: b.clock}
+		*d = Deletes{Forgotten: d.Next, Next: last, Since: b.clock}
 	}
 	return d.Forgotten
 }

@@ -4186,7 +4186,9 @@ func (x *PurgedPartition) GetForget() int64 {
 }
 
 type PurgeReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Set after an urgent purge if a key index still has deletes that later versions may need.
+	KeepsDeletes  bool `protobuf:"varint,1,opt,name=keeps_deletes,json=keepsDeletes,proto3" json:"keeps_deletes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4219,6 +4221,13 @@ func (x *PurgeReply) ProtoReflect() protoreflect.Message {
 // Deprecated: Use PurgeReply.ProtoReflect.Descriptor instead.
 func (*PurgeReply) Descriptor() ([]byte, []int) {
 	return file_bepb_be_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *PurgeReply) GetKeepsDeletes() bool {
+	if x != nil {
+		return x.KeepsDeletes
+	}
+	return false
 }
 
 type DistrustReplicaRequest struct {
@@ -8941,9 +8950,10 @@ const file_bepb_be_proto_rawDesc = "" +
 	"\x0fPurgedPartition\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x03R\aversion\x12\x16\n" +
-	"\x06forget\x18\x03 \x01(\x03R\x06forget\"\f\n" +
+	"\x06forget\x18\x03 \x01(\x03R\x06forget\"1\n" +
 	"\n" +
-	"PurgeReply\"\xc0\x01\n" +
+	"PurgeReply\x12#\n" +
+	"\rkeeps_deletes\x18\x01 \x01(\bR\fkeepsDeletes\"\xc0\x01\n" +
 	"\x16DistrustReplicaRequest\x12\x1d\n" +
 	"\n" +
 	"meta_epoch\x18\x01 \x01(\x04R\tmetaEpoch\x12\x12\n" +

@@ -49,6 +49,8 @@ func pebbleEvents(r *Root) *pebble.EventListener {
 				log.Error("pebble: background error", "err", err)
 			}
 		},
+		ManifestCreated: func(i pebble.ManifestCreateInfo) { r.newManifest.Store(uint64(i.FileNum)) },
+		ManifestDeleted: func(i pebble.ManifestDeleteInfo) { r.removedManifest.Store(uint64(i.FileNum)) },
 		FlushEnd:        func(pebble.FlushInfo) { r.Flushes.Add(1) },
 		DiskSlow:        func(i pebble.DiskSlowInfo) { log.Warn("pebble: disk is slow", "info", i.String()) },
 		CompactionEnd:   func(pebble.CompactionInfo) { r.stall.notify() },

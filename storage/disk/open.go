@@ -162,6 +162,7 @@ func (r *Root) pebbleOptions() *pebble.Options {
 		EventListener:      pebbleEvents(r),
 	}
 	o.L0StopWritesThreshold = math.MaxInt32 // see stall
+	o.MaxManifestFileSize = manifestBytes
 	// A lookup by key then reads one level, not each. The other levels inherit it.
 	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
 	// Inline rows are large, and their keys rise. A table that ends with them overlaps fewer

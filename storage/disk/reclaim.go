@@ -16,6 +16,12 @@ import (
 // A purge looks every purgePoll whether older snapshots have ended, and at most removalPolls times whether the old tables are gone.
 const purgePoll, removalPolls = 200 * time.Millisecond, 25
 
+// Pebble starts a new MANIFEST once the last has manifestBytes, and more changes than there are tables.
+const manifestBytes = 64 << 10
+
+// No key that starts with unusedKey is ever set.
+var unusedKey = []byte{0xfe}
+
 // The keys of inline rows lie between these.
 var firstData, endOfData = record.Key(record.KeyData), record.Key(record.KeyData + 1)
 
@@ -31,22 +37,16 @@ func (r *Root) CompactData(ctx context.Context, rest func()) (done bool, _ error
 	return r.compactRange(ctx, firstData, endOfData, rest)
 }
 
-// Purge has Pebble drop all that was deleted from its logs and tables, and reports whether it got through. It waits for
+// Purge has Pebble drop all that was deleted from its logs, tables and MANIFEST, and reports whether it got through. It waits for
 // the snapshots that may still read some of that.
 func (r *Root) Purge(ctx context.Context, rest func()) (done bool, err error) {
 	if !r.mayCompact() {
 		return false, nil
 	}
-	// The manifest records the first and the last key of each table. These unused keys take that place in the next ones.
 	b := r.DB.NewBatch()
 	defer b.Close()
-	if err := errors.Join(b.Delete(endOfData, nil), b.Delete([]byte{0xfe}, nil), r.Apply(b), r.Sync()); err != nil {
+	if err := errors.Join(b.Delete(unusedKey, nil), r.outlastSnapshots(ctx, b)); err != nil {
 		return false, err
-	}
-	for m := r.DB.Metrics(); m.Snapshots.Count > 0 && m.Snapshots.EarliestSeqNum < b.SeqNum(); m = r.DB.Metrics() {
-		if !retry.Sleep(ctx, purgePoll) {
-			return false, context.Cause(ctx)
-		}
 	}
 	// Pebble keeps a few old logs to use them again. These flushes go through all of them.
 	r.freshLogs.Add(1)
@@ -58,21 +58,53 @@ func (r *Root) Purge(ctx context.Context, rest func()) (done bool, err error) {
 	if !done {
 		return false, err
 	}
-	if err := r.touchTables(); err != nil {
+	if err := r.touchTables(ctx); err != nil {
 		return false, err
 	}
 	done, err = r.compactRange(ctx, []byte{0}, []byte{0xff}, rest)
+	if done {
+		err = r.renewManifest(ctx, rest)
+	}
 	for range removalPolls { // Pebble removes the old tables in the background
 		if m := r.DB.Metrics().Table; m.ObsoleteCount+m.ZombieCount == 0 || !retry.Sleep(ctx, purgePoll) {
 			break
 		}
 	}
-	return done, err
+	return done && err == nil, err
+}
+
+// renewManifest has Pebble remove the present MANIFEST, which has the first and the last key of each table that was ever in it.
+// No call does that, so this flushes a long key until Pebble has started two new ones: it keeps the last but one.
+func (r *Root) renewManifest(ctx context.Context, rest func()) error {
+	present, long := r.newManifest.Load(), bytes.Repeat(unusedKey, manifestBytes/2)
+	for flushes := 4*r.DB.Metrics().Total().TablesCount + 1000; r.removedManifest.Load() < present; flushes-- {
+		if flushes == 0 {
+			return errors.New("the key-value store does not remove its old MANIFEST")
+		}
+		if err := errors.Join(ctx.Err(), r.Write(func(b *record.Batch) { b.Remove(long) }), r.DB.Flush()); err != nil {
+			return err
+		}
+		rest()
+	}
+	return nil
+}
+
+// outlastSnapshots applies a batch, and waits for the older snapshots: a compaction keeps the deletes that those do not see.
+func (r *Root) outlastSnapshots(ctx context.Context, b *pebble.Batch) error {
+	if err := errors.Join(r.Apply(b), r.Sync()); err != nil {
+		return err
+	}
+	for m := r.DB.Metrics(); m.Snapshots.Count > 0 && m.Snapshots.EarliestSeqNum <= b.SeqNum(); m = r.DB.Metrics() {
+		if !retry.Sleep(ctx, purgePoll) {
+			return context.Cause(ctx)
+		}
+	}
+	return nil
 }
 
 // touchTables makes the next compaction rewrite the tables of the lowest level that have deleted keys or old values. Pebble
 // moves a table down as it is if it overlaps no other. So this deletes a key within each, which nothing has ever set.
-func (r *Root) touchTables() error {
+func (r *Root) touchTables(ctx context.Context) error {
 	levels, err := r.DB.SSTables(pebble.WithProperties())
 	if err != nil {
 		return err
@@ -84,7 +116,7 @@ func (r *Root) touchTables() error {
 			err = errors.Join(err, b.Delete(slices.Concat(table.Smallest.UserKey, []byte{0}, r.UUID[:]), nil))
 		}
 	}
-	return errors.Join(err, r.Apply(b))
+	return errors.Join(err, r.outlastSnapshots(ctx, b))
 }
 
 func (r *Root) compactRange(ctx context.Context, first, end []byte, rest func()) (done bool, _ error) {

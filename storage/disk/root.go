@@ -108,6 +108,8 @@ type Root struct {
 
 	// freshLogs is paddedLogs.fresh.
 	freshLogs atomic.Int32
+	// These are the numbers of the MANIFESTs that Pebble has last started, and last removed.
+	newManifest, removedManifest atomic.Uint64
 }
 
 // Err is why the root is out of service, nil while it is not.

@@ -14,8 +14,8 @@ func (s *Set) Merge(lane Lane, room int64, check func() error) (bool, error) {
 	return s.merge(func() List { return s.pick(lane, room) }, check)
 }
 
-// MergeThrough is Merge for the runs with entries through a version, if some are replaced or are deletes. No later version may need
-// the deletes through forget. It reports whether it has to wait for other merges.
+// MergeThrough is Merge for the runs with entries through a version, if some are replaced or may be deletes through forget, which no later
+// version may need. It reports whether it has to wait for other merges.
 func (s *Set) MergeThrough(version, forget, room int64, check func() error) (waits bool, failed error) {
 	_, err := s.merge(func() List {
 		s.horizon.forget = max(s.horizon.forget, forget)
@@ -26,7 +26,7 @@ func (s *Set) MergeThrough(version, forget, room int64, check func() error) (wai
 		switch {
 		case len(inputs) > 0 && !inputs.Complete(): // until Adopt
 			waits = true
-		case !slices.ContainsFunc(inputs, func(r *Run) bool { return r.replaced+r.deletes > 0 }):
+		case !slices.ContainsFunc(inputs, func(r *Run) bool { return r.replaced > 0 || r.deletes > 0 && r.forgot < forget }):
 		case inputs.size() > room:
 			failed = errors.New("its disk has too little room")
 		case slices.ContainsFunc(inputs, func(r *Run) bool { return r.merging }):
@@ -127,6 +127,7 @@ func (w *writer) write(each Source, h horizon, check func() error) (*Run, error)
 		w.abandon()
 		return nil, err
 	}
+	w.run.forgot = min(h.oldest, h.forget)
 	return w.finish()
 }
 

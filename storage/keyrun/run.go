@@ -30,6 +30,8 @@ type Run struct {
 	// These are bytes of keys and entries: of all that it has, of those that they have replaced in this run
 	// or in earlier ones, and of its deletes.
 	raw, replaced, deletes int64
+	// forgot is a version through which it has no deletes. It is not stored.
+	forgot int64
 
 	// refs counts its readers, and its record until the removal of that is durable.
 	refs atomic.Int64

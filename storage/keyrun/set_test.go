@@ -49,7 +49,9 @@ func entry(version int64, width int) keyrun.Entry {
 	return append(binary.AppendUvarint([]byte{0}, uint64(version)), make([]byte, width)...)
 }
 
-func (r rig) publish(e keyrun.Entry, keys ...[]byte) {
+func (r rig) publish(e keyrun.Entry, keys ...[]byte) { r.publishForgetting(e.Version(), e, keys...) }
+
+func (r rig) publishForgetting(forget int64, e keyrun.Entry, keys ...[]byte) {
 	d, b := r.Draft(), r.DB.NewBatch()
 	defer d.Close()
 	defer b.Close()
@@ -59,7 +61,7 @@ func (r rig) publish(e keyrun.Entry, keys ...[]byte) {
 		must(r.t, d.Add(key, e, len(old)))
 	}
 	must(r.t, errors.Join(d.Commit(b), r.Apply(b)))
-	d.Committed(e.Version())
+	d.Committed(forget)
 }
 
 func (r rig) merge() {
@@ -261,4 +263,25 @@ func TestAPassingReadErrorIsNoDamage(t *testing.T) {
 			t.Errorf("%v, and the damage is %v", err, r.Damage())
 		}
 	})
+}
+
+func TestAPurgeRewritesRunsOnlyIfItCanDropMore(t *testing.T) {
+	r, keys := newRig(t, inMemory(), 1<<20, 0), sortedKeys("%d", 100_000, func(i int) int { return i })
+	r.publish(entry(1, 20), keys...)
+	r.merge()
+	r.publishForgetting(0, keyrun.Entry{1, 2}, keys[:10]...)
+	r.Trimmed(2)
+	for i, step := range []struct {
+		forget   int64
+		rewrites bool
+	}{{0, true}, {0, false}, {2, true}, {2, false}} {
+		var rewrote bool
+		_, err := r.MergeThrough(2, step.forget, 1<<30, func() error {
+			rewrote = true
+			return nil
+		})
+		if err != nil || rewrote != step.rewrites {
+			t.Errorf("purge %d has rewritten the runs: %t, %v", i+1, rewrote, err)
+		}
+	}
 }

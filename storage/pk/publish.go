@@ -462,8 +462,7 @@ func (x Index) ForgetSome(through int64) (more bool, _ error) {
 		if !more {
 			return errors.Join(err, b.Delete(x.key(sectionForgot, nil), nil)) // it has a deleted key too
 		}
-		// Pebble's manifest records the first and the last key of each table, which should not be the deleted ones.
-		return errors.Join(err, b.Delete(x.Prefix, nil), b.Delete(x.key(0xff, nil), nil))
+		return err
 	})
 	return more, err
 }

@@ -57,7 +57,7 @@ func (t *Replica) purgeStep(ctx context.Context, version int64) (did, waits bool
 		case t.graph.InlineHides(version) && t.graph.InlineRun(version, t.env.FlushMaxBytes) != nil:
 			flush = true
 		default:
-			inputs = t.graph.ReplacingFiles(version, t.env.Policy.BySize(&t.graph).MaxBytes)
+			inputs = t.graph.ReplacingFiles(version)
 		}
 		waits = slices.ContainsFunc(inputs, func(rs *tablet.Rowset) bool { return rs.Merging })
 		if waits {
@@ -89,6 +89,20 @@ func (t *Replica) SweepThrough(replacedBy time.Time, version int64) (kept bool, 
 		err = errors.Join(err, t.trimIndex(min(version, t.mergeLimit(), t.graph.Last())))
 	}
 	return t.graph.Keeps(replacedBy.UnixMilli()), err
+}
+
+// HasDeletes reports whether the key index has a delete above a version.
+func (t *Replica) HasDeletes(above int64) (found bool, _ error) {
+	live := t.ViewLive()
+	index, err := live.IndexView()
+	if err != nil {
+		return false, errors.Join(err, live.Close())
+	}
+	err = index.Deletes(above, func(_, _ []byte) error {
+		found = true
+		return nil
+	})
+	return found, errors.Join(err, index.Close(), live.Close())
 }
 
 // PurgeRuns is keyrun.Set.MergeThrough, if the key index has runs.

@@ -10,10 +10,11 @@ import (
 	"dorisgo/value/sets"
 )
 
-// aggregate returns a new block with one row for each key, or several if its sums overflow. b has the Ranked columns of cols, and order
+// aggregate returns a new block with one row for each key, or several (see splitOverflows). b has the Ranked columns of cols, and order
 // lists its rows by key. Of rows with equal keys and ranks, the later one wins. If b has only cols, all ranks are equal.
 func aggregate(b *block.Block, order []int32, cols []value.Column, limit Limiter) (*block.Block, error) {
-	groups, parts, err := limit.splitOverflows(b, cols, groupByKey(b, order, rowset.KeyColumns(cols)))
+	keys := groupByKey(b, order, rowset.KeyColumns(cols))
+	groups, parts, err := limit.splitOverflows(b, cols, keys)
 	if err != nil {
 		return nil, err
 	}
@@ -26,6 +27,9 @@ func aggregate(b *block.Block, order []int32, cols []value.Column, limit Limiter
 	rank := len(cols)
 	newest := make([]int32, len(groups))
 	for i, rows := range groups {
+		if rows == nil {
+			rows = parts[i]
+		}
 		newest[i] = rows[len(rows)-1]
 		if r := ranks(rank); r != nil {
 			newest[i] = latest(r, r, rows)
@@ -36,6 +40,10 @@ func aggregate(b *block.Block, order []int32, cols []value.Column, limit Limiter
 	for i, c := range cols {
 		from := b.Col(i)
 		switch c.Aggregation {
+		case value.Replace:
+			if r := ranks(len(cols)); r != nil && len(groups) > len(keys) {
+				*out.Col(i) = *gather(from, pickEach(groups, func(rows []int32) int32 { return latest(r, r, rows) }))
+			}
 		case value.ReplaceIfNotNull:
 			rank++
 			known := pickEach(groups, func(rows []int32) int32 { return latest(from, ranks(rank), rows) })
@@ -45,7 +53,7 @@ func aggregate(b *block.Block, order []int32, cols []value.Column, limit Limiter
 			}
 		case value.Sum, value.Min, value.Max:
 			// A key's only value stays as it is, except that -0 becomes 0.
-			if len(groups) < len(order) || isFloat(c.Type) {
+			if len(keys) < len(order) || isFloat(c.Type) {
 				*out.Col(i) = *combine(from, parts, c.Aggregation)
 			}
 		case value.BitmapUnion, value.HLLUnion:

@@ -20,6 +20,8 @@ type Limiter struct {
 	overflow func(rows *block.Block, cols []value.Column, row, col int) error
 	// wraps lets such a sum wrap around instead.
 	wraps bool
+	// partBytes, unless it is 0, gives a key several rows also if its bitmaps together are larger.
+	partBytes int64
 }
 
 func (limit Limiter) apply(rows *block.Block, cols []value.Column) error {
@@ -45,7 +47,7 @@ func (limit Limiter) apply(rows *block.Block, cols []value.Column) error {
 }
 
 // MaxUnionBytes is the largest set that a reader gets, given Codec.GroupBytes. Its fold takes several times as much
-// memory. Compactions have smaller inputs than this, so a larger set stays in several files.
+// memory. Ordinary compactions have smaller inputs than this, so a larger set stays in several files.
 func MaxUnionBytes(groupBytes int64) int64 { return 32 * max(groupBytes, 2<<20) }
 
 // ForMerge is the Limiter for flushes and compactions. It sets repeatsKeys if a key keeps several rows.

@@ -10,13 +10,16 @@ import (
 
 // A merge must neither fail on a sum that overflows, or one key could stop all flushes, nor lose it.
 // So such a key keeps several rows, whose sums fit. Only readers fail, until the column is widened.
+// So does a key whose set may not fit into memory.
 
-// splitOverflows cuts the rows of each key into parts whose sums fit their columns. groups are the same, except that
+// splitOverflows cuts the rows of each key into parts whose sums and sets fit. groups are the same, except that
 // a key's last one has all its rows: its last row then has the values that replace those of the others.
+// In a merge its other groups are nil, so that they keep no replaced value.
 func (limit Limiter) splitOverflows(b *block.Block, cols []value.Column, keys [][]int32) (groups, parts [][]int32, _ error) {
 	overflowing := func(rows []int32) int {
 		for i := 0; len(rows) > 1 && i < len(cols); i++ {
-			if cols[i].Aggregation == value.Sum && !sumFits(b.Col(i), rows) {
+			how := cols[i].Aggregation
+			if how == value.Sum && !sumFits(b.Col(i), rows) || how == value.BitmapUnion && !limit.setsFit(b.Col(i), rows) {
 				return i
 			}
 		}
@@ -40,10 +43,22 @@ func (limit Limiter) splitOverflows(b *block.Block, cols []value.Column, keys []
 				return nil, nil, err
 			}
 		}
+		first := len(groups)
 		split(rows)
+		if limit.overflow != nil {
+			clear(groups[first:])
+		}
 		groups[len(groups)-1] = rows
 	}
 	return groups, parts, nil
+}
+
+func (limit Limiter) setsFit(from *block.Column, rows []int32) bool {
+	var bytes int64
+	for _, row := range rows {
+		bytes += int64(len(from.Raw(int(row))))
+	}
+	return limit.partBytes == 0 || bytes <= limit.partBytes
 }
 
 // sumFits reports whether the total of some rows is a value of their column's type.

@@ -1,6 +1,7 @@
 package rowfile
 
 import (
+	"math"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/value"
+	"dorisgo/value/sets"
 )
 
 // The rows that a copy gets for a key add up to its total, and the last has the value of the highest rank.
@@ -56,5 +58,27 @@ func TestOverflowingSumsKeepSeveralRows(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), text) {
 			t.Errorf("%s: a reader gets %v", name, err)
 		}
+	}
+}
+
+// The earlier of the two rows has the higher rank.
+func TestAnOverflowKeepsEachSummand(t *testing.T) {
+	var runs []Run
+	for i, n := range []int64{math.MaxInt32, 5} {
+		b := block.New(value.Types(unionColumns))
+		appendUnionRow(b, 1, []byte(sets.Empty), n)
+		runs = append(runs, Run{Rows: b, Columns: unionColumns, Rank: int64(2 - i)})
+	}
+	c, sum := Codec{GroupBytes: 1000, SortBytes: 1 << 20}, int64(0)
+	for b, err := range c.Fold(t.Context(), runs, unionColumns, Limiter{}) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		for row := range b.Rows() {
+			sum += b.Col(2).Int64(row)
+		}
+	}
+	if want := int64(math.MaxInt32 + 5); sum != want {
+		t.Errorf("the rows add up to %d, want %d", sum, want)
 	}
 }

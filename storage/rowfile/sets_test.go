@@ -73,6 +73,47 @@ func TestUnionsAcrossPieces(t *testing.T) {
 	}
 }
 
+func TestAMergeKeepsALargeSetInParts(t *testing.T) {
+	const keys, loads, members, partBytes = 2, 5, 400, 4000
+	var runs []Run
+	for load := range int64(loads) {
+		b := block.New(value.Types(unionColumns))
+		for i := load * members; i < (load+1)*members; i++ {
+			set, _ := sets.Makers["bitmap_hash64"].Append(nil, strconv.AppendInt(nil, i, 10))
+			appendUnionRow(b, i%keys, set, i)
+		}
+		runs = append(runs, Run{Rows: b, Columns: unionColumns, Rank: []int64{2, 3, 6, 4, 5}[load]})
+	}
+	for name, sortBytes := range map[string]int{"in memory": 1 << 30, "on disk": 10_000} {
+		c := Codec{FS: vfs.Default, TempDir: t.TempDir(), GroupBytes: 1000, SortBytes: sortBytes}
+		fold := func(limit Limiter, runs ...Run) *block.Block {
+			all := block.New(value.Types(unionColumns))
+			for b, err := range c.Fold(t.Context(), runs, unionColumns, limit) {
+				if err != nil {
+					t.Fatal(err)
+				}
+				all.AppendBlock(b)
+			}
+			return all
+		}
+		var repeatsKeys bool
+		limit := ForMerge(&repeatsKeys)
+		limit.partBytes = partBytes
+		parts := fold(limit, runs...)
+		for row := range parts.Rows() {
+			if size := len(parts.Col(1).Raw(row)); size > partBytes {
+				t.Errorf("%s: a set has %d bytes", name, size)
+			}
+		}
+		if values := parts.Rows() - parts.Col(3).NullCount(); values != keys || !repeatsKeys {
+			t.Errorf("%s: %d of %d rows have a value to replace; repeats keys: %t", name, values, parts.Rows(), repeatsKeys)
+		}
+		if diff := blocktest.Diff(fold(c.RefuseLarge(), Run{Rows: parts, Columns: unionColumns}), fold(c.RefuseLarge(), runs...)); diff != "" {
+			t.Errorf("%s: the merge changes what a reader gets: %s", name, diff)
+		}
+	}
+}
+
 func TestRefuseLargeNamesTheKey(t *testing.T) {
 	b := block.New(value.Types(unionColumns))
 	appendUnionRow(b, 7, make([]byte, MaxUnionBytes(0)+1), 0)

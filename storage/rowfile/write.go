@@ -39,6 +39,8 @@ type Spec struct {
 	Runs []Run
 	// Limit applies to the fold of Runs.
 	Limit Limiter
+	// SplitSets gives a key several rows if its bitmaps exceed MaxUnionBytes.
+	SplitSets bool
 }
 
 // Write creates the file at path, and returns when it is closed. The caller removes it after an error.
@@ -123,6 +125,9 @@ func writeAll(ctx context.Context, w *parquet.Writer, blocks Blocks) error {
 // writeFolded leaves the ranks out of RowBytes, which is compared with that of loads.
 func (c Codec) writeFolded(ctx context.Context, out io.Writer, spec *Spec) (parquet.Info, error) {
 	ranked := &Spec{Columns: Ranked(spec.Columns), OmitPaths: spec.OmitPaths}
+	if spec.SplitSets {
+		spec.Limit.partBytes = MaxUnionBytes(int64(c.GroupBytes))
+	}
 	info, err := c.writeRows(ctx, out, ranked, c.foldRanked(ctx, spec.Blocks, spec.Runs, spec.Columns, spec.Limit))
 	info.RowBytes -= 8 * int64(len(ranked.Columns)-len(spec.Columns)) * info.Rows
 	return info, err

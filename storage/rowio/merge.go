@@ -21,6 +21,8 @@ func (s *Live) Merge(ctx context.Context, inputs []*tablet.Rowset, out *tablet.R
 	spec := &rowfile.Spec{Columns: out.Columns}
 	if s.aggregated() {
 		spec.Limit = rowfile.ForMerge(&out.RepeatsKeys)
+		// Only a purge merges such sets. A single load may have one too, whose parts release 0.8.0 would not unite.
+		spec.SplitSets = len(inputs) > 1 || !inputs[0].Unfolded()
 		spec.Runs, err = s.RunsOf(ctx, inputs)
 	} else {
 		rows := flushed.Get().(*block.Block)

@@ -61,7 +61,7 @@ type Record struct {
 	// CountsAs, in an AGGREGATE tablet, is the earlier version that a load's rows count as,
 	// 0 if they count as End.
 	CountsAs int64
-	// RepeatsKeys says that a flush or compaction has left a key several rows, since its sum does not fit its column.
+	// RepeatsKeys says that a flush or compaction has left a key several rows, since its sum does not fit its column or its set is too large.
 	RepeatsKeys bool
 	// ReplacedBy is the rowset that holds its rows now, ReplacedAtMs when that
 	// happened (wall clock, 0 = it is not replaced).

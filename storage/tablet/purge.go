@@ -12,15 +12,15 @@ func (rs *Rowset) hides(version, deleted int64) bool {
 	return rs.Dead > 0 && rs.Purged < version || rs.cleanThrough() < deleted
 }
 
-func (rs *Rowset) aggregates(how func(value.Aggregation) bool) bool {
-	return slices.ContainsFunc(rs.Columns, func(c value.Column) bool { return how(c.Aggregation) })
+func (rs *Rowset) replaces() bool {
+	return slices.ContainsFunc(rs.Columns, func(c value.Column) bool { return c.Aggregation.Replaces() })
 }
 
 // InlineHides reports whether an inline rowset may have a value that is deleted or replaced at a version. A DELETE has those that it names.
 func (g *Graph) InlineHides(version int64) bool {
 	deleted := g.Deletes(version).Last()
 	return slices.ContainsFunc(g.live, func(rs *Rowset) bool {
-		return rs.Kind == rowset.Inline && rs.End <= version && (rs.Delete != nil || rs.hides(version, deleted) || rs.aggregates(value.Aggregation.Replaces))
+		return rs.Kind == rowset.Inline && rs.End <= version && (rs.Delete != nil || rs.hides(version, deleted) || rs.replaces())
 	})
 }
 
@@ -36,21 +36,18 @@ func (g *Graph) HidingFile(version int64) []*Rowset {
 }
 
 // ReplacingFiles returns the local files of an AGGREGATE tablet whose merge drops the values that are replaced at a version, nil if
-// there are none. They may be Merging. maxBytes binds only files with sets, whose union must fit into memory.
-func (g *Graph) ReplacingFiles(version, maxBytes int64) (files []*Rowset) {
-	var bytes int64
+// there are none. They may be Merging.
+func (g *Graph) ReplacingFiles(version int64) (files []*Rowset) {
 	for _, rs := range slices.Backward(g.live) {
 		if rs.Start > version {
 			continue
 		}
-		bytes += rs.Bytes
-		if !rs.Rewritable() || bytes > maxBytes && rs.aggregates(value.Aggregation.Unites) {
+		if !rs.Rewritable() {
 			break
 		}
 		files = append(files, rs)
 	}
-	replaces := func(rs *Rowset) bool { return rs.aggregates(value.Aggregation.Replaces) }
-	if !slices.ContainsFunc(files, replaces) || len(WithRows(files)) < 2 && !slices.ContainsFunc(files, (*Rowset).Unfolded) {
+	if !slices.ContainsFunc(files, (*Rowset).replaces) || len(WithRows(files)) < 2 && !slices.ContainsFunc(files, (*Rowset).Unfolded) {
 		return nil
 	}
 	slices.Reverse(files)

@@ -95,6 +95,7 @@ func TestEveryFeatureActs(t *testing.T) {
 		{"automatic partitions", "ttl", "storage policy", "deletion of objects", "compaction of cold files", "DELETE", "DELETE by a query", "ADMIN COMPACT", "light schema change", "overwrite that reads its table"},
 		{"aggregate key", "sets", "few keys", "automatic partitions", "bound in bytes", "repeated keys", "DELETE in a transaction", "DELETE by a query", "ADMIN COMPACT", "remote write", "erasure of metrics"},
 		{"unique key", "dynamic partitions", "bound in bytes", "delete sign", "ADMIN COMPACT", "partial updates", "INSERT OVERWRITE", "rewriting schema change", "REPLACE WITH TABLE"},
+		{"unique key", "sequence column", "repeated keys", "delete sign", "ADMIN COMPACT"},
 		{"automatic partitions", "retention by count", "storage policy", "quota of data", "quota of replicas", "TRUNCATE", "recycle bin", "DELETE in a transaction"},
 		{"automatic partitions", "bound in bytes", "rare loads", "growing overwrite", "RESTORE", "RECOVER PARTITION", "small direct writes", "corrections of points"},
 	}

@@ -212,6 +212,11 @@ func (d *drawnTable) load(ctx context.Context, cl *client, l *load, c *change) {
 	if l.data == nil {
 		l.columns, l.data = d.data(c, l.stream)
 	}
+	d.deliver(ctx, cl, l, c)
+}
+
+// deliver sends the load of a change that has begun.
+func (d *drawnTable) deliver(ctx context.Context, cl *client, l *load, c *change) {
 	cl.database, l.into = d.name, d.name
 	cl.deliver(ctx, l)
 	d.end(c, l.acked, l.inDoubt, fmt.Sprint(l, " ", c.writes))

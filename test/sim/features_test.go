@@ -39,6 +39,10 @@ var features = []*feature{
 	{name: "unique key", percent: 33, trace: loadsTrace, define: func(d *drawnTable, _ *rand.Rand) {
 		d.keyKind, d.model.merges = "UNIQUE", true
 	}},
+	// A change has a higher id than all that began before it, so the model's order holds.
+	{name: "sequence column", percent: 40, needs: []string{"unique key"}, trace: loadsTrace, define: func(d *drawnTable, _ *rand.Rand) {
+		d.set("function_column.sequence_col", "change_id")
+	}},
 	{name: "aggregate key", percent: 50, excludes: []string{"unique key"}, trace: loadsTrace, define: func(d *drawnTable, _ *rand.Rand) {
 		d.keyKind, d.model.merges = "AGGREGATE", true
 		d.model.sums = true
@@ -123,13 +127,15 @@ var features = []*feature{
 	}},
 	{name: "delete sign", percent: 50, needs: []string{"unique key"}, every: 3 * time.Second, act: func(ctx context.Context, a actor) {
 		keys, l := a.table.oldKeys(a.rng), a.table.anyLoad(a.rng)
-		l.columns = "day, k, part, __DORIS_DELETE_SIGN__"
-		for _, fields := range rowsOf(keys, 0) {
-			l.data = append(l.data, append(fields[:3], 1))
+		c := &change{what: a.feature, erases: among(keys)}
+		a.table.model.begin(c)
+		l.columns = "day, k, part, change_id, __DORIS_DELETE_SIGN__"
+		for _, fields := range rowsOf(keys, c.id) {
+			l.data = append(l.data, append(fields[:4], 1))
 		}
-		a.table.load(ctx, a.client, l, &change{what: a.feature, erases: among(keys)})
+		a.table.deliver(ctx, a.client, l, c)
 	}},
-	{name: "partial updates", percent: 70, needs: []string{"unique key"}, every: 2 * time.Second, define: defineMarks, act: markKeys, trace: `$name +partial updates have shared`},
+	{name: "partial updates", percent: 70, needs: []string{"unique key"}, excludes: []string{"sequence column"}, every: 2 * time.Second, define: defineMarks, act: markKeys, trace: `$name +partial updates have shared`},
 	{name: "TRUNCATE", percent: 25, every: 20 * time.Second, act: func(_ context.Context, a actor) {
 		_, clause, chosen := a.somePartition()
 		a.erase(chosen, "TRUNCATE TABLE $table %s", clause)

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"dorisgo/be"
 	"dorisgo/fe"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 )
 
 // marker is a value that neither Snappy nor the encodings of Parquet shorten, apart from a prefix that it may share with its neighbour.
@@ -67,6 +69,7 @@ var purgeCases = []struct{ name, table, rows, change string }{
 	{"key", "(k VARCHAR(50), v STRING) UNIQUE KEY(k)", "($old, 'a'), ($kept, 'b')", "DELETE FROM $t WHERE k = $old"},
 	{"replaced", `(k VARCHAR(50), v STRING) UNIQUE KEY(k) $buckets, "store_row_column" = "true")`, "('a', $old), ('b', $kept)", "INSERT INTO $t VALUES ('a', 'new')"},
 	{"aggregated", "(k VARCHAR(50), v STRING REPLACE) AGGREGATE KEY(k)", "('a', $old), ('b', $kept)", "INSERT INTO $t VALUES ('a', 'new')"},
+	{"sets", "(k VARCHAR(50), v STRING REPLACE, u BITMAP BITMAP_UNION DEFAULT BITMAP_EMPTY) AGGREGATE KEY(k)", "('a', $old), ('b', $kept)", "INSERT INTO $t (k, v) VALUES ('a', 'new')"},
 	{"aggregated_key", "(k VARCHAR(50), v STRING MAX) AGGREGATE KEY(k)", "($old, 'a'), ($kept, 'b')", "DELETE FROM $t WHERE k = $old"},
 	{"truncated", "(k VARCHAR(50), v STRING) UNIQUE KEY(k)", "($old, 'a')", "TRUNCATE TABLE $t\nINSERT INTO $t VALUES ($kept, 'b')"},
 }
@@ -84,6 +87,7 @@ func TestDeletedValuesLeaveTheDisks(t *testing.T) {
 				TuneFrontend: func(cfg *fe.Config) { cfg.Raft.InMemory, cfg.Raft.Dir = false, frontend },
 				TuneBackend: func(cfg *be.Config) {
 					cfg.EagerSummaries, cfg.Storage.InlineLimitBytes = true, 16<<10
+					cfg.Storage.CompactMaxBytes = 16 << 10 // no ordinary compaction takes a large table
 					if !urgent {
 						cfg.Storage.StaleSweep = time.Second
 					}
@@ -105,7 +109,7 @@ func TestDeletedValuesLeaveTheDisks(t *testing.T) {
 						rows += fmt.Sprintf(", ('other %d', '%d')", i, i%2)
 					}
 					s.exec(expand("CREATE TABLE $t " + definition))
-					s.exec(expand("INSERT INTO $t VALUES " + rows))
+					s.exec(expand("INSERT INTO $t (k, v) VALUES " + rows))
 					tables, changes = append(tables, name), append(changes, expand(tc.change))
 					_, err := s.rows("SELECT count(*) FROM " + name)
 					must(t, err)
@@ -165,6 +169,62 @@ func TestDeletedValuesLeaveTheDisks(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Nothing is written after the deletes. The small table has its index in Pebble, and the large one in runs.
+func TestADeletedKeyLeavesAQuietTableWithASequenceColumn(t *testing.T) {
+	t.Parallel()
+	c := startWith(t, Options{Frontends: 1, Backends: 1, TuneBackend: func(cfg *be.Config) {
+		cfg.Storage.InlineLimitBytes, cfg.Storage.StaleSweep = 16<<10, time.Second
+	}})
+	s := connect(t, c, 0)
+	s.script("CREATE DATABASE d\nUSE d")
+	for table, others := range map[string]int{"small": 1, "large": 3000, "replaced": 1} {
+		rows := fmt.Sprintf("('%s', 2)", marker(table))
+		for i := range others {
+			rows += fmt.Sprintf(", ('other %d', 2)", i)
+		}
+		s.exec("CREATE TABLE " + table + ` (k VARCHAR(50), v INT) UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1
+			PROPERTIES ("replication_num" = "1", "function_column.sequence_col" = "v")`)
+		s.exec("INSERT INTO " + table + " VALUES " + rows)
+	}
+	deleted := []string{"small", "large"}
+	for _, table := range deleted {
+		s.exec(fmt.Sprintf("DELETE FROM %s WHERE k = '%s'", table, marker(table)))
+	}
+	s.exec("UPDATE replaced SET v = 3 WHERE k = 'other 0'")
+	var compactions sync.WaitGroup
+	for table, kept := range map[string]bool{"small": true, "large": true, "replaced": false} {
+		own := connect(t, c, 0)
+		compactions.Go(func() {
+			err := own.try("ADMIN COMPACT TABLE d." + table)
+			if kept != (err != nil) || kept && !strings.Contains(err.Error(), "still has the keys of its recent deletes") {
+				t.Errorf("the compaction of %s returns %v", table, err)
+			}
+		})
+	}
+	compactions.Wait()
+	for _, table := range deleted {
+		s.exec(fmt.Sprintf("INSERT INTO %s VALUES ('%s', 1)", table, marker(table)))
+		s.want("SELECT count(*) FROM "+table+" WHERE v = 1", "0")
+		if filesWith(decodedFiles(t, c.BEs[0].Roots[0]), marker(table)) == nil {
+			t.Errorf("the search does not find the key of %s", table)
+		}
+	}
+
+	leader := c.FEs[0].Node.Raft
+	for range 2 {
+		_, err := leader.Propose(t.Context(), &meta.Tick{DeltaMs: txn.DeleteKeepMs, Term: leader.Term()})
+		must(t, err)
+	}
+	c.purgeAll(t)
+	files := decodedFiles(t, c.BEs[0].Roots[0])
+	for _, table := range deleted {
+		if paths := filesWith(files, marker(table)); paths != nil {
+			t.Errorf("the key of %s is still in %v", table, paths)
+		}
+	}
+	s.exec("ADMIN COMPACT TABLE large")
 }
 
 // purgeAll does what the leader does every few days.
