@@ -75,7 +75,10 @@ func (c *cluster) selectRows(ctx context.Context, r *bepb.QueryRequest, columns 
 			}
 			result.EndRow()
 		default:
-			result.AppendRow(rows, i)
+			for column := range columns { // a DELETE asks once more for those that its condition names, which are the first
+				result.Col(column).AppendFrom(rows.Col(column%rows.NumCols()), i)
+			}
+			result.EndRow()
 		}
 	})
 	if err != nil {
@@ -123,7 +126,7 @@ func (c *cluster) scanTablet(ctx context.Context, table *bepb.QueryTable, t *bep
 	domains := schema.DomainFromPB(table.Domains, columns)
 	keys := schema.FromPB(table.Keys)
 	columns = append(columns, keys[min(len(columns), len(keys)):]...) // a count may test only the first keys, but folds by all
-	for rows, err := range s.Contents(ctx, columns, 0) {
+	for rows, err := range s.Contents(ctx, columns, s.Version) { // without the deletes
 		if err != nil {
 			return err
 		}

@@ -63,7 +63,7 @@ func (r reader[R]) replica(backendID, tabletID int64) (rows []R, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for b, err := range s.Contents(r.c.users.ctx, r.table.Stored(), 0) {
+	for b, err := range s.Contents(r.c.users.ctx, r.table.Stored(), s.Version) { // without the deletes
 		if err != nil {
 			_ = s.Close() // the read's error says more
 			return nil, err
