@@ -3,7 +3,6 @@ package change
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"dorisgo/block"
@@ -52,7 +51,7 @@ func NewCover(t *meta.Table, where syntax.Expr) *Cover {
 		if typ.Kind == value.Float || typ.Kind == value.Double || typ.IsJSON() || typ.IsNested() || typ.IsSet() || t.Keys == meta.AggregateKeys && !c.Key {
 			continue
 		}
-		if slices.Contains(t.Partitioning.Columns, i) || isNamed(where, c.Name) {
+		if slices.Contains(t.Partitioning.Columns, i) || syntax.MayName(where, c.Name) {
 			preferred = append(preferred, coveredColumn{column: stored})
 		} else {
 			others = append(others, coveredColumn{column: stored})
@@ -62,10 +61,6 @@ func NewCover(t *meta.Table, where syntax.Expr) *Cover {
 	return &Cover{columns: all[:min(len(all), coverColumns)], tuple: decidingColumns(t, where), hashes: map[int32]bool{}}
 }
 
-func isNamed(where syntax.Expr, column string) bool {
-	return syntax.Contains(where, func(e *syntax.Column) bool { return strings.EqualFold(e.Name, column) })
-}
-
 // decidingColumns tell whether a row that is sent again has matched a condition. They are those that the condition
 // names, or all that such a row has as it is stored, if the condition also names another.
 func decidingColumns(t *meta.Table, where syntax.Expr) []value.Column {
@@ -73,11 +68,11 @@ func decidingColumns(t *meta.Table, where syntax.Expr) []value.Column {
 	namesOther := false
 	for _, c := range t.Visible() {
 		if c.Varies() || c.Type.IsSet() || t.Keys == meta.AggregateKeys && !c.Key {
-			namesOther = namesOther || isNamed(where, c.Name)
+			namesOther = namesOther || syntax.MayName(where, c.Name)
 			continue
 		}
 		all = append(all, c.Stored())
-		if isNamed(where, c.Name) {
+		if syntax.MayName(where, c.Name) {
 			named = append(named, c.Stored())
 		}
 	}

@@ -227,10 +227,7 @@ func (p *Plan) computedList(sel *syntax.Select) bool {
 	}
 	p.List = &syntax.Select{Items: sel.Items, From: sel.From, NoCache: sel.NoCache}
 	for i, c := range p.Table.Columns {
-		// In the name of a field of a STRUCT, the column comes earlier.
-		if syntax.Contains(p.List, func(n *syntax.Column) bool {
-			return strings.EqualFold(c.Name, n.Name) || strings.EqualFold(c.Name, n.Table) || strings.EqualFold(c.Name, n.DB)
-		}) {
+		if syntax.MayName(p.List, c.Name) {
 			p.read(i)
 		}
 	}

@@ -1,5 +1,7 @@
 package syntax
 
+import "strings"
+
 // Walk calls visit for n and, unless that returns false, for the nodes below it, subqueries
 // included. n may be nil.
 func Walk(n Node, visit func(Node) bool) {
@@ -161,4 +163,11 @@ func Contains[T Node](n Node, test func(T) bool) (found bool) {
 		return !found
 	})
 	return found
+}
+
+// MayName reports whether n may refer to a column. In the name of a field of a STRUCT, the column comes earlier.
+func MayName(n Node, column string) bool {
+	return Contains(n, func(c *Column) bool {
+		return strings.EqualFold(column, c.Name) || strings.EqualFold(column, c.Table) || strings.EqualFold(column, c.DB)
+	})
 }

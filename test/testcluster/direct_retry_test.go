@@ -246,6 +246,7 @@ func resentBesideSparedRows(s *session, a, b sender) {
 	} {
 		resend("(time DATETIME(6) NOT NULL, c "+typ+", n DOUBLE) DUPLICATE KEY(time)", []string{v[0], v[0], v[1], v[1]}, "n % 3 = 0 OR c IS NULL AND n < 0")
 	}
+	resend("(time DATETIME(6) NOT NULL, c STRUCT<y: INT>, n DOUBLE) DUPLICATE KEY(time)", []string{`{"y":1}`, `{"y":0}`, `{"y":0}`, `{"y":1}`}, "c.y = 1", "c.y = 1 AND n >= 0")
 	values := []string{"1", "1", "2", "2"}
 	resend("(time DATETIME(6) NOT NULL, c INT, n DOUBLE, came DATETIME(6) DEFAULT CURRENT_TIMESTAMP(6)) DUPLICATE KEY(time)", values,
 		"n IN (SELECT 0 UNION SELECT 3)", "n % 3 = 0 AND came IS NOT NULL")
