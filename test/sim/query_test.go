@@ -126,7 +126,7 @@ func (c *cluster) scanTablet(ctx context.Context, table *bepb.QueryTable, t *bep
 	domains := schema.DomainFromPB(table.Domains, columns)
 	keys := schema.FromPB(table.Keys)
 	columns = append(columns, keys[min(len(columns), len(keys)):]...) // a count may test only the first keys, but folds by all
-	for rows, err := range s.Contents(ctx, columns, s.Version) { // without the deletes
+	for rows, err := range s.Contents(ctx, columns, s.Version) {      // without the deletes
 		if err != nil {
 			return err
 		}
