@@ -3,6 +3,7 @@ package randtest
 import (
 	"fmt"
 	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -153,6 +154,12 @@ var dorisDifferences = []dorisDifference{
 	}},
 	{"a YEAR of 0 is not 2000", func(c storedType, v sentValue, got string) bool {
 		return c.is("YEAR") && near(got, v.text, "1/2") && got == "0"
+	}},
+	{"a YEAR rounds a DOUBLE, as it does other numbers", func(c storedType, v sentValue, got string) bool {
+		return c.is("YEAR") && v.isFloat() && slices.ContainsFunc([]int{1900, 2000}, func(century int) bool {
+			year, _ := strconv.Atoi(got)
+			return year-century < 100 && near(strconv.Itoa(year-century), v.text, "1/2")
+		})
 	}},
 	{"an integer gets the digits that a DOUBLE was written with, or the other neighbour of its half", func(c storedType, v sentValue, got string) bool {
 		return c.is("BIGINT", "LARGEINT") && v.isFloat() && near(got, v.text, "1/2")

@@ -89,10 +89,11 @@ func (l *incarnation) awaitDisk(e event) {
 }
 
 // endOneSync ends the fsync that the holder of a mutex most likely waits for: that of Pebble's log, or else the newest.
+// It spares the probe of the disk, which holds no mutex, and whose end would make a disk that hangs look healthy.
 func (c *cluster) endOneSync() {
 	c.slow.mu.Lock()
 	defer c.slow.mu.Unlock()
-	held := c.slow.held
+	held := slices.DeleteFunc(slices.Clone(c.slow.held), func(h *heldSync) bool { return h.name == "PROBE" })
 	if len(held) == 0 {
 		return
 	}
