@@ -63,7 +63,9 @@ func AsDeclared(text []byte, t Type, declared string, lossy bool) ([]byte, error
 		return text, nil
 	}
 	if t.Kind == SmallInt {
-		if year, ok := FullYear(string(text), string(text) == "00"); ok {
+		n, err := ParseInteger(text, SmallInt) // it may be spelled 2.0
+		year, short := FullYear(strconv.FormatInt(n, 10), string(text) == "00")
+		if err == nil && short && (lossy || CheckLoss(text, SmallInt) == nil) {
 			return strconv.AppendInt(nil, int64(year), 10), nil
 		}
 		return text, nil

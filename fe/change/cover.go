@@ -110,7 +110,7 @@ func (c *Cover) Add(rows *block.Block) error {
 	return nil
 }
 
-// Removed tells the rows that the Cover was given from the others under its Predicate, so that a retry of a request
+// Removed separates the rows that the Cover was given from the others under its Predicate, so that a retry of a request
 // does not store those others again (txn.Removal). It is nil if there are too many different rows for that.
 func (c *Cover) Removed() block.Predicate {
 	if len(c.tuple) == 0 || len(c.hashes) == 0 {

@@ -255,7 +255,7 @@ func (l *Lease) Delete(table *meta.Table, p block.Predicate, adds bool) {
 	r.stored = !adds
 }
 
-// Removes tells the commit which rows a table loses by a predicate: all under it, or those of removed unless that is nil.
+// Removes records in the commit which rows a table loses by a predicate: all under it, or those of removed unless that is nil.
 func (l *Lease) Removes(table *meta.Table, p, removed block.Predicate) {
 	if removed != nil {
 		p = removed
