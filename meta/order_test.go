@@ -64,6 +64,39 @@ func TestDeletesWithASequenceAge(t *testing.T) {
 	r.wantRank(r.begin("u", "f", nil), 0, 7)
 }
 
+// walkAgingDeletes loads into a partition and a temporary one of a table with a sequence column, and then only ticks.
+func walkAgingDeletes(t *testing.T) *catalogWalk {
+	w := newCatalogWalk(t, 0)
+	id := w.send(&CreateTable{DB: "d", Table: &Table{
+		Name: "u", Keys: UniqueKeys, Buckets: 1, Props: Properties{ReplicationNum: 1, SequenceCol: "v"},
+		Columns:      []Column{{Name: "k", Key: true}, {Name: "v"}},
+		Partitioning: Partitioning{Kind: ByRange, Columns: []int{0}},
+		Partitions:   []*Partition{samplePartition("a", between("a", "m"))},
+	}}).ID
+	w.send(&AddTemporary{TableID: id, Partitions: []*Partition{samplePartition("tp", between("a", "m"))}})
+	table, backends := w.s.GroupTable(id), []int64{w.owner.BackendID}
+	for _, p := range table.AllPartitions() {
+		x := w.send(&BeginTxn{DBID: w.db, TableID: id, TableEpoch: table.Epoch, SchemaVersion: table.SchemaVersion, Label: p.Name, Owner: w.owner, TimeoutMs: 30_000}).Txn
+		w.send(&CommitTxn{TxnID: x.ID, Owner: w.owner, LoadedRows: 1, Partitions: []txn.PartitionCommit{{
+			PartitionID: p.ID, Tablets: []txn.TabletCommit{{TabletID: p.Tablets[0].ID, Rows: 1, Backends: backends}},
+		}}})
+		w.send(&PublishDone{TxnID: x.ID, BackendIDs: backends})
+	}
+	for range 3 {
+		w.send(&Tick{DeltaMs: txn.DeleteKeepMs, Term: 1})
+	}
+	return w
+}
+
+func TestDeletesAgeInTemporaryPartitions(t *testing.T) {
+	s := walkAgingDeletes(t).s
+	for _, p := range s.Tables(0)[0].AllPartitions() {
+		if got := s.ForgottenDeletes(p.ID); got != 2 {
+			t.Errorf("the deletes of partition %s are forgotten through version %d, want 2", p.Name, got)
+		}
+	}
+}
+
 func TestDeletesAgeWithoutCommits(t *testing.T) {
 	for name, c := range map[string]struct {
 		level    uint32

@@ -185,6 +185,9 @@ func (t *Table) AllPartitions() []*Partition {
 	return all
 }
 
+// WritablePartitions are the table's own and the temporary ones.
+func (t *Table) WritablePartitions() []*Partition { return slices.Concat(t.Partitions, t.Temporary) }
+
 // KeptPartitions are the table's own and those in the recycle bin.
 func (t *Table) KeptPartitions() []*Partition {
 	all := slices.Clip(t.Partitions)

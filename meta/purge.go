@@ -21,7 +21,7 @@ func (s *State) agingDeletes(yield func(tableID, partitionID int64) bool) {
 		if s.featureLevel < PurgeLevel || t.Sequence() == "" || t.Rewrite != nil {
 			continue
 		}
-		for _, p := range t.Partitions {
+		for _, p := range t.WritablePartitions() {
 			_, committed, _, ok := s.book.Versions(p.ID)
 			if ok && committed > max(s.book.Forgotten(p.ID), txn.FirstVersion) && !yield(t.ID, p.ID) {
 				return

@@ -1,10 +1,6 @@
 package meta
 
-import (
-	"slices"
-
-	"dorisgo/doriserr"
-)
+import "dorisgo/doriserr"
 
 // An administrator bounds what a database stores. Apply enforces the quota of replicas. Sizes are not in the State,
 // so the leader marks a database as Full, and backends then refuse its loads (docs/internals/protocol/tables.md#quotas-before-the-answer).
@@ -87,15 +83,13 @@ func (d *Database) CheckNotFull() error {
 // ChargedPartitions are those that count against the quotas of a database.
 func (s *State) ChargedPartitions(dbID int64) (parts []*Partition) {
 	for _, t := range s.Tables(dbID) {
-		parts = append(parts, t.chargedPartitions()...)
+		parts = append(parts, t.WritablePartitions()...)
 	}
 	return parts
 }
 
-func (t *Table) chargedPartitions() []*Partition { return slices.Concat(t.Partitions, t.Temporary) }
-
 // replicasOf counts the replicas that a table is meant to have, so that repairs and moves change nothing.
-func (s *State) replicasOf(t *Table) int64 { return s.replicasFor(t, t.chargedPartitions()) }
+func (s *State) replicasOf(t *Table) int64 { return s.replicasFor(t, t.WritablePartitions()) }
 
 // replicasFor is replicasOf for some partitions. During a rewrite, each counts with the larger of its two numbers
 // of buckets, so that neither the switch nor a cancellation exceeds the quota.
@@ -115,7 +109,7 @@ func (s *State) replicasWithHidden(t *Table) int64 {
 	n := s.replicasOf(t)
 	for _, id := range t.hiddenIDs() {
 		if hidden := s.GroupTable(id); hidden != nil && s.rules().wholeQuota {
-			n += int64(tabletsOf(hidden.chargedPartitions())) * int64(t.Props.ReplicationNum)
+			n += int64(tabletsOf(hidden.WritablePartitions())) * int64(t.Props.ReplicationNum)
 		}
 	}
 	return n

@@ -176,7 +176,7 @@ func recordLogs(t *testing.T) {
 	logs = append(logs, seriesLog(t), walkPartial(t), readingLog(t))
 	logs = append(logs, walkChunks(t), walkEndedLogins(t))
 	logs = append(logs, walkFloor(t).log)
-	logs = append(logs, walkRebuild(t))
+	logs = append(logs, walkRebuild(t), walkAgingDeletes(t).log)
 	for _, log := range append(logs, level3Logs(t)...) {
 		b := binary.AppendUvarint(nil, uint64(len(log)))
 		for _, data := range log {

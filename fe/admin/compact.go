@@ -21,6 +21,9 @@ func (s *request) compactTable(ctx context.Context, st *ddl.AdminCompactTable) e
 	if err != nil {
 		return err
 	}
+	if len(st.Partitions) == 0 {
+		parts = t.WritablePartitions()
+	}
 	if t.Cools() {
 		s.user.Warn("the files that are in S3 keep their deleted values for up to a week")
 	}

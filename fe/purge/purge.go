@@ -64,7 +64,7 @@ func (p *Purger) All(ctx context.Context, backends []*meta.Backend) []error {
 	p.View(func(st *meta.State) { tables = st.Tables(0) })
 	r := &bepb.PurgeRequest{}
 	for _, t := range tables {
-		p.add(r, t, t.Partitions)
+		p.add(r, t, t.WritablePartitions())
 	}
 	return p.ask(ctx, backends, r)
 }

@@ -72,6 +72,9 @@ var purgeCases = []struct{ name, table, rows, change string }{
 	{"sets", "(k VARCHAR(50), v STRING REPLACE, u BITMAP BITMAP_UNION DEFAULT BITMAP_EMPTY) AGGREGATE KEY(k)", "('a', $old), ('b', $kept)", "INSERT INTO $t (k, v) VALUES ('a', 'new')"},
 	{"aggregated_key", "(k VARCHAR(50), v STRING MAX) AGGREGATE KEY(k)", "($old, 'a'), ($kept, 'b')", "DELETE FROM $t WHERE k = $old"},
 	{"truncated", "(k VARCHAR(50), v STRING) UNIQUE KEY(k)", "($old, 'a')", "TRUNCATE TABLE $t\nINSERT INTO $t VALUES ($kept, 'b')"},
+	{"temporary", "(k VARCHAR(50), d INT NOT NULL DEFAULT 1, v STRING) UNIQUE KEY(k, d) PARTITION BY RANGE(d) (PARTITION p VALUES LESS THAN (2))", "('b', $kept)",
+		"ALTER TABLE $t ADD TEMPORARY PARTITION tp VALUES LESS THAN (2)\nINSERT INTO $t TEMPORARY PARTITION (tp) VALUES ('a', 1, $old), ('b', 1, $kept)\n" +
+			"INSERT INTO $t TEMPORARY PARTITION (tp) VALUES ('a', 1, 'new')"},
 }
 
 // Each case has a small table, whose rows and index are in Pebble, and a large one, which has files and runs.
