@@ -3,6 +3,7 @@ package value
 import (
 	"fmt"
 	"math/big"
+	"slices"
 )
 
 // Aggregation says how a column of an AGGREGATE KEY table combines the rows of one key.
@@ -30,12 +31,7 @@ var aggregationNames = [...]string{
 
 // ParseAggregation finds an aggregation by its name in upper case, NoAggregation if there is none.
 func ParseAggregation(name string) Aggregation {
-	for a := Sum; a.Known(); a++ {
-		if a.String() == name {
-			return a
-		}
-	}
-	return NoAggregation
+	return Aggregation(max(slices.Index(aggregationNames[:], name), 0))
 }
 
 // Known reports whether this build has the aggregation.

@@ -36,15 +36,8 @@ func Compare(t Type, a, b []byte) int {
 
 // compareFloat puts NaN last; cmp.Compare puts it first.
 func compareFloat(a, b float64) int {
-	if aNaN, bNaN := a != a, b != b; aNaN || bNaN {
-		switch {
-		case aNaN && bNaN:
-			return 0
-		case aNaN:
-			return 1
-		default:
-			return -1
-		}
+	if a != a || b != b {
+		return cmp.Compare(b, a) // so NaN is the greater one
 	}
 	return cmp.Compare(a, b)
 }

@@ -27,28 +27,23 @@ func HashValue(seed uint32, t Type, raw []byte, null bool) uint32 {
 	}
 	switch t.Kind {
 	case Float:
-		if v := math.Float32frombits(binary.LittleEndian.Uint32(raw)); v == 0 || v != v {
-			return hashOddFloat(seed, v == 0, 4)
-		}
+		raw = canonicalFloat(raw, float64(math.Float32frombits(binary.LittleEndian.Uint32(raw))), nanBytes4)
 	case Double:
-		if v := math.Float64frombits(binary.LittleEndian.Uint64(raw)); v == 0 || v != v {
-			return hashOddFloat(seed, v == 0, 8)
-		}
+		raw = canonicalFloat(raw, math.Float64frombits(binary.LittleEndian.Uint64(raw)), nanBytes8)
 	}
 	return crc32.Update(seed, crc32.IEEETable, raw)
 }
 
-// hashOddFloat gives all zeros one hash and all NaNs one hash, since they
+// canonicalFloat gives all zeros one hash and all NaNs one hash, since they
 // compare as equal.
-func hashOddFloat(seed uint32, zero bool, width int) uint32 {
+func canonicalFloat(raw []byte, v float64, nan []byte) []byte {
 	switch {
-	case zero:
-		return crc32.Update(seed, crc32.IEEETable, zeroBytes[:width])
-	case width == 4:
-		return crc32.Update(seed, crc32.IEEETable, nanBytes4)
-	default:
-		return crc32.Update(seed, crc32.IEEETable, nanBytes8)
+	case v == 0:
+		return zeroBytes[:len(nan)]
+	case v != v:
+		return nan
 	}
+	return raw
 }
 
 // Bucket is the bucket, 0 to n-1, of a row with hash h in a table of n buckets.

@@ -32,16 +32,7 @@ func Int128FromBytes(p []byte) Int128 {
 func (v Int128) Int64() (int64, bool) { return int64(v.Lo), v.Hi == int64(v.Lo)>>63 }
 
 // Sign is -1, 0 or 1.
-func (v Int128) Sign() int {
-	switch {
-	case v.Hi < 0:
-		return -1
-	case v.Hi == 0 && v.Lo == 0:
-		return 0
-	default:
-		return 1
-	}
-}
+func (v Int128) Sign() int { return v.Cmp(Int128{}) }
 
 // Neg is -v; the negation of MinInt128 is itself.
 func (v Int128) Neg() Int128 {

@@ -28,8 +28,7 @@ func InIntegerRange(v int64, k Kind) bool {
 // value outside the kind's range is an error.
 func ParseInteger(b []byte, k Kind) (int64, error) {
 	if v, ok := parseShortInteger(b); ok {
-		lo, hi := IntegerRange(k)
-		if v < lo || v > hi {
+		if !InIntegerRange(v, k) {
 			return 0, NewConvError(OutOfRange, Type{Kind: k}, b)
 		}
 		return v, nil
