@@ -353,9 +353,7 @@ func (r *Rows) filter(at place, reason string, line []byte) {
 	if source != "" {
 		reason = fmt.Sprintf("%s, at offset %d of %s", strings.TrimSuffix(reason, "."), number, source)
 	}
-	if len(line) > maxErrorLine {
-		line = value.TruncateUTF8(line, maxErrorLine)
-	}
+	line = value.TruncateUTF8(line, maxErrorLine)
 	if r.firstBad == 0 {
 		r.firstBad = r.counts.Total
 		r.firstMsg = fmt.Sprintf("%s. Src line: %s", reason, line)

@@ -131,10 +131,7 @@ func (r *Rows) staged(row stagedRow, line []byte) {
 
 // note adds a row whose values are there.
 func (s *stage) note(row stagedRow, line []byte) {
-	if len(line) > s.maxLine {
-		line = value.TruncateUTF8(line, s.maxLine)
-	}
-	s.lines = append(s.lines, line...)
+	s.lines = append(s.lines, value.TruncateUTF8(line, s.maxLine)...)
 	row.end = len(s.lines)
 	s.rows = append(s.rows, row)
 }
@@ -322,8 +319,7 @@ func (r *Rows) emitStaged() {
 			r.counts.Loaded++
 			s.out = append(s.out, int32(i))
 		case unselected:
-			r.counts.Total++
-			r.counts.Unselected++
+			r.Skip()
 		default:
 			r.reject(row.reason, line, row.line)
 		}

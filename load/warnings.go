@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -113,11 +114,7 @@ func (r *Rows) Warnings() []string {
 	if r.warnings == nil && r.tallies == nil && len(r.unseen) == 0 && r.counts.Expired == 0 && r.m.misreadConstants == nil && r.unread == nil {
 		return nil
 	}
-	tallies := make([]*tally, 0, len(r.tallies))
-	for _, t := range r.tallies {
-		tallies = append(tallies, t)
-	}
-	slices.SortFunc(tallies, func(a, b *tally) int {
+	tallies := slices.SortedFunc(maps.Values(r.tallies), func(a, b *tally) int {
 		return cmp.Or(cmp.Compare(a.at.row, b.at.row), cmp.Compare(a.col, b.col), cmp.Compare(a.kind, b.kind))
 	})
 	all := slices.Concat(r.unseenWarnings(), r.warnings, r.expiredWarnings(), r.m.misreadConstants, r.unreadWarnings())

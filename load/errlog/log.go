@@ -18,32 +18,31 @@ type Log struct {
 
 // RowError writes one filtered row, unless the log has its rows already.
 func (l *Log) RowError(reason string, line []byte) {
-	if l.failed || l.rows >= l.s.o.MaxRows {
+	if l.failed || l.rows >= maxRows {
 		return
 	}
-	if l.f == nil && !l.create() {
-		return
-	}
-	if _, err := fmt.Fprintf(l.f, "Reason: %s. src line [%s]; \n", reason, line); err != nil {
+	if err := l.write(reason, line); err != nil {
 		l.fail(err)
 		return
 	}
 	l.rows++
 }
 
-func (l *Log) create() bool {
-	path := filepath.Join(l.s.o.Dir, filepath.FromSlash(l.name))
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		l.fail(err)
-		return false
+// maxRows is how many rows a file holds.
+const maxRows = 50
+
+func (l *Log) write(reason string, line []byte) (err error) {
+	if l.f == nil {
+		path := filepath.Join(l.s.o.Dir, filepath.FromSlash(l.name))
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			return err
+		}
+		if l.f, err = os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_EXCL, 0o644); err != nil {
+			return err
+		}
 	}
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_EXCL, 0o644)
-	if err != nil {
-		l.fail(err)
-		return false
-	}
-	l.f = f
-	return true
+	_, err = fmt.Fprintf(l.f, "Reason: %s. src line [%s]; \n", reason, line)
+	return err
 }
 
 func (l *Log) fail(err error) {

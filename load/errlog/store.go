@@ -1,7 +1,6 @@
 package errlog
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,9 +25,7 @@ type Options struct {
 	Dir string
 	// Retention is how long files stay (load_error_log_reserve_hours).
 	Retention time.Duration
-	// MaxRows is how many rows a file holds, 0 for 50.
-	MaxRows int
-	Logger  *slog.Logger
+	Logger    *slog.Logger
 }
 
 // Store is a directory of error logs. Its methods may be called concurrently.
@@ -36,7 +33,6 @@ type Store struct{ o Options }
 
 // Open makes a store and its directory.
 func Open(o Options) (*Store, error) {
-	o.MaxRows = cmp.Or(o.MaxRows, 50)
 	if err := os.MkdirAll(o.Dir, 0o755); err != nil {
 		return nil, fmt.Errorf("cannot create the error log directory: %w", err)
 	}

@@ -57,18 +57,8 @@ func (p Path) find(v value) (value, bool) {
 
 // member is the last member of a checked object with a key, in its exact case.
 func member(v value, key string) (found value, ok bool) {
-	if v.kind() != '{' {
-		return value{}, false
-	}
-	b := v.raw
-	for i := jsonscan.SkipSpace(b, 1); b[i] == '"'; {
-		k, val, end := memberAt(b, i)
-		if equalKey(k, key) {
-			found, ok = val, true
-		}
-		i = jsonscan.Next(b, end)
-	}
-	return found, ok
+	pick(v, []string{key}, &found)
+	return found, found.raw != nil
 }
 
 func equalKey(k value, key string) bool {
@@ -79,18 +69,13 @@ func equalKey(k value, key string) bool {
 	return ok && string(text) == key
 }
 
-func element(v value, index int) (value, bool) {
-	if v.kind() != '[' {
-		return value{}, false
-	}
-	b := v.raw
-	for i := jsonscan.SkipSpace(b, 1); b[i] != ']'; {
-		end, esc := jsonscan.Value(b, i, maxDepth)
+func element(v value, index int) (_ value, ok bool) {
+	all := elementsOf(v)
+	for e := all.next(); e.raw != nil; e = all.next() {
 		if index == 0 {
-			return value{b[i:end], esc}, true
+			return e, true
 		}
 		index--
-		i = jsonscan.Next(b, end)
 	}
 	return value{}, false
 }
