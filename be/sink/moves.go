@@ -111,12 +111,7 @@ func (w *write) readPlacement() {
 // outlastsMove reports whether rows will still have a majority when a tablet's new replicas count,
 // and when any that are then too many are dropped.
 func (w *write) outlastsMove(t *meta.Tablet, has func(meta.Replica) bool) bool {
-	all, want, have := len(t.Replicas), int(w.t.Props.ReplicationNum), 0
-	for _, r := range t.Replicas {
-		if has(r) {
-			have++
-		}
-	}
+	all, want, have := len(t.Replicas), int(w.t.Props.ReplicationNum), countReplicas(t, has)
 	return have > all/2 && (want == 0 || all <= want || have-(all-want) > want/2)
 }
 

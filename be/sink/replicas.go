@@ -221,13 +221,7 @@ func (w *write) stored(built []builtRowset, open map[int64]bool, enough func(t *
 }
 
 func hasMajority(t *meta.Tablet, has func(meta.Replica) bool) bool {
-	have := 0
-	for _, r := range t.Replicas {
-		if !r.Cloning && has(r) {
-			have++
-		}
-	}
-	return have > counted(t)/2
+	return countReplicas(t, func(r meta.Replica) bool { return !r.Cloning && has(r) }) > counted(t)/2
 }
 
 // onlySlow reports whether all that are open were late before, or are known to be slow.
@@ -242,9 +236,12 @@ func (s *sending) onlySlow() bool {
 
 // counted is how many of a tablet's replicas count for a majority.
 func counted(t *meta.Tablet) int {
-	n := 0
+	return countReplicas(t, func(r meta.Replica) bool { return !r.Cloning })
+}
+
+func countReplicas(t *meta.Tablet, counts func(meta.Replica) bool) (n int) {
 	for _, r := range t.Replicas {
-		if !r.Cloning {
+		if counts(r) {
 			n++
 		}
 	}
@@ -263,7 +260,9 @@ func (w *write) note(b *builtRowset) error {
 			cause = fmt.Errorf("backend %d: %w", r.BackendID, err)
 			continue
 		}
-		tw.Backends, tw.Replicas = append(tw.Backends, r.BackendID), append(tw.Replicas, r.ID)
+		at, _ := slices.BinarySearch(tw.Backends, r.BackendID) // the commit lists them in order
+		tw.Backends = slices.Insert(tw.Backends, at, r.BackendID)
+		tw.Replicas = slices.Insert(tw.Replicas, at, r.ID)
 		if !r.Cloning {
 			have++
 		}

@@ -116,33 +116,21 @@ type encoder func(r *bepb.Rowset, b *block.Block, idx []int32) error
 func encode(r *bepb.Rowset, b *block.Block, idx []int32) error {
 	rows := b
 	if len(idx) < b.Rows() || !slices.IsSorted(idx) {
-		g := gatherers.Get().(*gatherer)
-		defer gatherers.Put(g)
-		rows = g.gather(b, idx)
+		rows = gathered.Get().(*block.Block)
+		defer gathered.Put(rows)
+		rows.Reuse(b.Types())
+		for i := range b.NumCols() {
+			rows.Col(i).Gather(b.Col(i), idx)
+		}
+		rows.EndRows(len(idx))
 	}
 	r.Data = block.AppendEncoded(make([]byte, 0, rows.Bytes()+4*rows.NumCols()), rows)
 	r.Checksum = rowset.Checksum(r.Data)
 	return nil
 }
 
-// gatherer is Block.Gather with memory that serves again.
-type gatherer struct {
-	rows  block.Block
-	picks []block.Pick
-}
-
-var gatherers = sync.Pool{New: func() any { return new(gatherer) }}
-
-// gather returns a block that is valid until the next call.
-func (g *gatherer) gather(b *block.Block, idx []int32) *block.Block {
-	g.rows.Reuse(b.Types())
-	g.picks = g.picks[:0]
-	for _, row := range idx {
-		g.picks = append(g.picks, block.Pick{Row: row})
-	}
-	g.rows.AppendPicked([]*block.Block{b}, g.picks)
-	return &g.rows
-}
+// gathered has the blocks of encode, since Block.Gather would take new memory for each rowset.
+var gathered = sync.Pool{New: func() any { return new(block.Block) }}
 
 // parallelFor runs f for 0 to n-1 on up to workers goroutines, the caller's among them.
 // A panic of f is the caller's.

@@ -226,18 +226,6 @@ func notWritten(tablet int64, written, replicas int, cause error) error {
 	return err
 }
 
-// sort brings the backends, and the replicas on them, into order.
-func (tw *tabletWrite) sort() {
-	ids := make(map[int64]int64, len(tw.Backends))
-	for i, b := range tw.Backends {
-		ids[b] = tw.Replicas[i]
-	}
-	slices.Sort(tw.Backends)
-	for i, b := range tw.Backends {
-		tw.Replicas[i] = ids[b]
-	}
-}
-
 // A quick write to a UNIQUE KEY table has at most quickBytes and quickRows, or quickStoreRows for a row store.
 const (
 	quickBytes     = 256 << 10
@@ -262,7 +250,6 @@ func (w *write) written() *Written {
 	}
 	byPartition := map[int64]*fepb.PartitionWrite{}
 	for _, tw := range w.tablets {
-		tw.sort()
 		if tw.Parts > 1 {
 			tw.Checksum = rowset.Checksum(tw.sums)
 		} else {
