@@ -120,7 +120,7 @@ func newEngine(opts Options) *Engine {
 		Records: pace.New(opts.RowsetMemory/keptRowsetBytes, opts.StaleSweep),
 	}
 	e.env = replica.Env{
-		Codec: opts.Files, Objects: opts.Objects, FieldsOf: opts.FieldsOf, SeriesOf: opts.SeriesOf, Splits: opts.Splits, RecordsGrowth: opts.RecordsGrowth, TimeSeries: opts.TimeSeries, Now: opts.Now, Rand: opts.Rand, Shrinking: make(chan struct{}, 1),
+		Codec: opts.Files, Objects: opts.Objects, Layout: opts.Layout, RecordsGrowth: opts.RecordsGrowth, TimeSeries: opts.TimeSeries, Now: opts.Now, Rand: opts.Rand, Shrinking: make(chan struct{}, 1),
 		Policy:       compaction.Policy{MinFiles: opts.CompactMinFiles, MaxRowsets: opts.MaxVersions, MaxBytes: opts.CompactMaxBytes, GroupBytes: int64(opts.Files.GroupBytes)},
 		FlushRowsets: opts.FlushRowsets, FlushBytes: opts.FlushBytes, FlushMaxBytes: opts.FlushMaxBytes, StaleSweep: opts.StaleSweep,
 		Versions: e.versions, WantFlush: e.flush.Want, WantCompaction: e.compact.Want, NoteDamage: e.noteDamage, Erased: e.tablets.forget,

@@ -40,12 +40,7 @@ func (e *Engine) AllowKeyRuns() { e.keys.allowed.Store(true) }
 
 // runKeyMerges does the merges of a lane. Each asks for the next, and a sweep asks again for one that has failed.
 func (e *Engine) runKeyMerges(ctx context.Context, lane keyrun.Lane) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-e.keys.merge[lane].Wanted():
-		}
+	for e.keys.merge[lane].Await(ctx) {
 		failed := false
 		for _, id := range e.keys.merge[lane].Take() {
 			if _, err := e.mergeKeys(ctx, id, lane); err != nil && ctx.Err() == nil && !errors.Is(err, keyrun.ErrDamaged) {
@@ -57,6 +52,7 @@ func (e *Engine) runKeyMerges(ctx context.Context, lane keyrun.Lane) error {
 			retry.Sleep(ctx, flushRetry)
 		}
 	}
+	return nil
 }
 
 func (e *Engine) mergeKeys(ctx context.Context, tabletID int64, lane keyrun.Lane) (bool, error) {

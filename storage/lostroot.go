@@ -198,10 +198,7 @@ func (p *partition) abandonHome(r *disk.Root) error {
 	if p.homes[r.Index] == nil {
 		return nil
 	}
-	alone := true
-	for i, h := range p.homes {
-		alone = alone && (h == nil || i == r.Index)
-	}
+	alone := !slices.ContainsFunc(p.homes, func(h *home) bool { return h != nil && h.root != r })
 	if alone && !p.dropped {
 		// Somebody has to know how far the partition is published.
 		o := p.e.roots.ByID(p.id)

@@ -56,12 +56,7 @@ func (e *Engine) Measure(ctx context.Context, partitionID, tabletID, version int
 const flushRetry = 5 * time.Second
 
 func (e *Engine) runFlush(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-e.flush.Wanted():
-		}
+	for e.flush.Await(ctx) {
 		failed := false
 		for _, id := range e.flush.Take() {
 			if err := e.Flush(ctx, id); err != nil && ctx.Err() == nil {
@@ -77,6 +72,7 @@ func (e *Engine) runFlush(ctx context.Context) error {
 			return err
 		}
 	}
+	return nil
 }
 
 // backlogs is the engine as package compaction sees it.

@@ -14,8 +14,6 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"dorisgo/block/parquet"
-	"dorisgo/internal/fulltext"
 	"dorisgo/storage/cold"
 	"dorisgo/storage/compaction"
 	"dorisgo/storage/disk"
@@ -44,12 +42,7 @@ type Options struct {
 	WrapCodec func(rowio.Codec) rowio.Codec
 	// Fetch is rowio.Reader.Fetch for lookups and partial updates; nil for none. Its snapshot knows of no dead rows.
 	Fetch func(context.Context, *Snapshot, rowio.Fetch) (done bool, err error)
-	// FieldsOf names the word filters of a partition's files; nil for none.
-	FieldsOf func(partitionID int64) []fulltext.Field
-	// SeriesOf returns the series key by which compactions group a partition's rows, or nil if it has none.
-	SeriesOf func(partitionID int64) parquet.SeriesKey
-	// Splits reports whether a partition's files get split VARIANT columns; nil for never.
-	Splits func(partitionID int64) bool
+	rowio.Layout
 	// RecordsGrowth reports whether a partition's compactions set rowset.Record.Grown; nil for never.
 	RecordsGrowth func(partitionID int64) bool
 	// Objects reaches the files of cold rowsets. By default it knows no resource.

@@ -5,8 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
-
-	"golang.org/x/sync/errgroup"
+	"sync"
 
 	"dorisgo/doriserr"
 	"dorisgo/storage/disk"
@@ -283,18 +282,16 @@ func (w *pendingWrite) commit() error {
 	w.made = nil
 	w.e.dropMu.RLock()
 	defer w.e.dropMu.RUnlock()
-	var g errgroup.Group
+	var roots sync.WaitGroup
 	for _, p := range w.parts {
 		if len(w.parts) == 1 {
 			p.err = p.commit(w)
 			break
 		}
-		g.Go(func() error {
-			p.err = p.commit(w)
-			return nil
-		})
+		roots.Go(func() { p.err = p.commit(w) })
 	}
-	err := g.Wait()
+	roots.Wait()
+	var err error
 	for _, p := range w.parts {
 		if p.err == nil {
 			w.tx.epoch = w.epoch

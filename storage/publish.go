@@ -185,7 +185,9 @@ func (p *publisher) plan() (steps []*publishStep, known bool, err error) {
 			known = known || p.Version > h.Base
 		}
 	}
-	if err := p.placeNamed(); err != nil {
+	// Durably: another root's entry must not outlive the knowledge that the
+	// tablet lacks what it names.
+	if err := p.part.place(p.part.placeable(p.replicas(), p.Version), true); err != nil {
 		return nil, false, err
 	}
 	byRoot := p.byRoot()
@@ -200,13 +202,6 @@ func (p *publisher) plan() (steps []*publishStep, known bool, err error) {
 		steps = append(steps, &publishStep{root: r, home: newHome(r, published), isNew: true, entry: p.entry(nil)})
 	}
 	return steps, known, nil
-}
-
-// placeNamed makes the tablets that this order is the first to name.
-func (p *publisher) placeNamed() error {
-	// Durably: another root's entry must not outlive the knowledge that the
-	// tablet lacks what it names.
-	return p.part.place(p.part.placeable(p.replicas(), p.Version), true)
 }
 
 // byRoot gives each root the rowsets of its tablets, as its entry has them.

@@ -18,18 +18,14 @@ func restAfter(ctx context.Context, start time.Time) {
 
 // runQuiet flushes and merges the tablets that the sweep has found quiet.
 func (e *Engine) runQuiet(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-e.quiet.Wanted():
-		}
+	for e.quiet.Await(ctx) {
 		for _, id := range e.quiet.Take() {
 			if t := e.tablets.get(id); t != nil {
 				e.settle(ctx, t)
 			}
 		}
 	}
+	return nil
 }
 
 func (e *Engine) settle(ctx context.Context, t *replica.Replica) {

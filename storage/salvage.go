@@ -106,26 +106,20 @@ func (s salvageEngine) Waiting() (list []*tablet.Rowset, gaps []salvage.Gap, _ e
 
 // copyVersion copies the tablet's pending rowsets of a version, unless one of them is not here.
 func (s salvageEngine) copyVersion(version int64, entry *record.Entry) (list []*tablet.Rowset, complete bool) {
+	tx := s.e.lockTxn(entry.TxnID)
+	defer tx.unlock()
 	for _, named := range entry.Rowsets {
 		if named.TabletID != s.t.TabletID {
 			continue
 		}
-		rs := s.copyPending(entry.TxnID, named.RowsetID)
-		if rs == nil {
+		pending := tx.rowsets[named.RowsetID]
+		if pending == nil {
 			return nil, false
 		}
+		rs := &tablet.Rowset{Record: pending.Record}
 		rs.Start, rs.End, list = version, version, append(list, rs)
 	}
 	return list, true
-}
-
-func (s salvageEngine) copyPending(txnID int64, id rowset.ID) *tablet.Rowset {
-	tx := s.e.lockTxn(txnID)
-	defer tx.unlock()
-	if rs := tx.rowsets[id]; rs != nil {
-		return &tablet.Rowset{Record: rs.Record}
-	}
-	return nil
 }
 
 // EmptyWaiting implements salvage.Engine. The rowset keeps the id that its version names.

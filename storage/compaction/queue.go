@@ -34,6 +34,16 @@ func (w *Queue) Want(id int64) {
 // Wanted receives after a call of Want.
 func (w *Queue) Wanted() <-chan struct{} { return w.wake }
 
+// Await waits for a call of Want, and reports false if ctx ends first.
+func (w *Queue) Await(ctx context.Context) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-w.wake:
+		return true
+	}
+}
+
 // Take returns all and forgets them.
 func (w *Queue) Take() []int64 {
 	w.mu.Lock()
@@ -81,10 +91,8 @@ func (r *ranking) next(ctx context.Context) (int64, bool) {
 		if cap(r.waiting) > manyTablets {
 			r.waiting, r.at = nil, map[int64]int{}
 		}
-		select {
-		case <-ctx.Done():
+		if !r.due.Await(ctx) {
 			return 0, false
-		case <-r.due.wake:
 		}
 	}
 }

@@ -17,9 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dorisgo/block/parquet"
 	"dorisgo/doriserr"
-	"dorisgo/internal/fulltext"
 	"dorisgo/storage/cold"
 	"dorisgo/storage/compaction"
 	"dorisgo/storage/disk"
@@ -32,10 +30,8 @@ import (
 
 // Env is what the replicas of one engine share. storage.Options explains the settings.
 type Env struct {
+	rowio.Layout
 	Codec      rowio.Codec
-	FieldsOf   func(partitionID int64) []fulltext.Field
-	SeriesOf   func(partitionID int64) parquet.SeriesKey
-	Splits     func(partitionID int64) bool
 	TimeSeries func(partitionID int64) (compaction.TimeSeries, bool)
 	Now        func() time.Time
 	Rand       io.Reader
@@ -148,7 +144,7 @@ type Replica struct {
 // New returns a replica without rowsets, whose record is not stored yet.
 func New(env *Env, root *disk.Root, tabletID int64, rec record.Tablet) *Replica {
 	t := &Replica{TabletID: tabletID, PartitionID: rec.PartitionID, Root: root, env: env, rec: rec, writtenAt: env.Now()}
-	t.Store = &rowio.Store{Root: root, TabletID: tabletID, Codec: env.Codec, Objects: env.Objects, FieldsOf: env.FieldsOf, SeriesOf: env.SeriesOf, Splits: env.Splits, NoteDamage: t.NoteDamage, KeepSums: t.keepSums}
+	t.Store = &rowio.Store{Root: root, TabletID: tabletID, Codec: env.Codec, Objects: env.Objects, Layout: env.Layout, NoteDamage: t.NoteDamage, KeepSums: t.keepSums}
 	t.noteChange()
 	root.Tablets.Add(1)
 	return t

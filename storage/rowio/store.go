@@ -45,19 +45,24 @@ type Codec interface {
 // the place of the old one, save gets its record and its sums. After an error that precedes save, the old file is as it was.
 type Converter func(ctx context.Context, s *Store, rs *tablet.Rowset, save func(rec *rowset.Record, sums []byte) error) error
 
-// Store is where a tablet's rowsets have their data. Its methods may be called at the same time.
-type Store struct {
-	Root     *disk.Root
-	TabletID int64
-	Codec    Codec
-	// Objects reaches the files of cold rowsets.
-	Objects *cold.Client
+// Layout says how the files of each partition are written.
+type Layout struct {
 	// FieldsOf names the word filters of a partition's files; nil for none.
 	FieldsOf func(partitionID int64) []fulltext.Field
 	// SeriesOf returns the series key by which compactions group a partition's rows, or nil if it has none.
 	SeriesOf func(partitionID int64) parquet.SeriesKey
 	// Splits reports whether a partition's files get split VARIANT columns; nil for never.
 	Splits func(partitionID int64) bool
+}
+
+// Store is where a tablet's rowsets have their data. Its methods may be called at the same time.
+type Store struct {
+	Layout
+	Root     *disk.Root
+	TabletID int64
+	Codec    Codec
+	// Objects reaches the files of cold rowsets.
+	Objects *cold.Client
 	// NoteDamage gets the errors that Live returns to queries, and may wrap them.
 	NoteDamage func(error) error
 	// KeepSums stores the sums that were computed for a file without any.
