@@ -2,6 +2,7 @@ package filestore
 
 import (
 	"context"
+	"fmt"
 	"path"
 	"regexp"
 	"slices"
@@ -109,9 +110,8 @@ func compile(pattern string) (*regexp.Regexp, bool) {
 
 // padded writes n as wide as the start of its range, if that has leading zeros.
 func padded(n int, start string) string {
-	s := strconv.Itoa(n)
 	if start[0] != '0' {
-		return s
+		return strconv.Itoa(n)
 	}
-	return strings.Repeat("0", max(0, len(start)-len(s))) + s
+	return fmt.Sprintf("%0*d", len(start), n)
 }

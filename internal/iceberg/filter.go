@@ -1,6 +1,8 @@
 package iceberg
 
 import (
+	"cmp"
+	"slices"
 	"sort"
 	"strings"
 )
@@ -91,9 +93,7 @@ func (c column) compare(op string, l literal) predicate {
 }
 
 func (c column) in(set []literal) predicate {
-	sort.Slice(set, func(i, j int) bool {
-		return set[i].most < set[j].most || set[i].most == set[j].most && set[i].least < set[j].least
-	})
+	slices.SortFunc(set, func(a, b literal) int { return cmp.Or(cmp.Compare(a.most, b.most), cmp.Compare(a.least, b.least)) })
 	return c.bounded(func(lower, upper string) verdict {
 		i := sort.Search(len(set), func(i int) bool { return set[i].most >= lower })
 		if i == len(set) || set[i].least > upper {

@@ -112,7 +112,7 @@ func decimalLiteral(t value.Type, text string) (literal, bool) {
 		return literal{}, false
 	}
 	r, _ := new(big.Rat).SetString(text)
-	r.Mul(r, new(big.Rat).SetInt(new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(t.Scale)), nil)))
+	r.Mul(r, new(big.Rat).SetInt(value.Pow10(int(t.Scale))))
 	if !r.IsInt() || r.Num().BitLen() > 127 {
 		return literal{}, false
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math"
 	"net/http"
 	"strconv"
 	"strings"
@@ -153,15 +152,9 @@ func parseRange(header string, size int64) (from, to int64, ok bool) {
 }
 
 // parseOffset clamps a number that is too large.
-func parseOffset(digits string) (n int64, ok bool) {
-	if digits == "" || strings.Trim(digits, "0123456789") != "" {
-		return 0, false
-	}
-	n, err := strconv.ParseInt(digits, 10, 64)
-	if err != nil {
-		n = math.MaxInt64
-	}
-	return n, true
+func parseOffset(digits string) (_ int64, ok bool) {
+	n, _ := strconv.ParseInt(digits, 10, 64) // the largest number if it is out of range
+	return n, digits != "" && strings.Trim(digits, "0123456789") == ""
 }
 
 func (d *download) begin() {
