@@ -193,7 +193,7 @@ func (s *Server) FetchTablet(r *bepb.FetchTabletRequest, stream bepb.Backend_Fet
 	return nil
 }
 
-// awaitVersion gives a source sourceWait to publish a version. It is no error if that time passes.
+// awaitVersion waits up to sourceWait for a version to be published here. A timeout is not an error.
 func (s *Server) awaitVersion(ctx context.Context, partitionID, version int64) error {
 	wait, cancel := context.WithTimeout(ctx, sourceWait)
 	defer cancel()

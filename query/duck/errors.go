@@ -15,8 +15,8 @@ type engineError struct{ msg string }
 
 func (e *engineError) Error() string { return e.msg }
 
-// isOfClass reports whether DuckDB has failed with one of some kinds of error. For a statement that is being planned,
-// its C interface tells the kind only as the start of the text.
+// isOfClass reports whether err is a DuckDB error of one of the classes. It has to read the message, because
+// DuckDB's C API reports the class of a planning error only as the message's prefix.
 func isOfClass(err error, classes ...string) bool {
 	e, ok := errors.AsType[*engineError](err)
 	return ok && slices.ContainsFunc(classes, func(class string) bool { return strings.HasPrefix(e.msg, class+" Error") })

@@ -197,7 +197,8 @@ func (p *parser) nestedType(c *ColumnDef) {
 		case t.Kind == token.EOF, t.Kind == token.Unterminated:
 			p.Wrong(t, "'>'")
 		case t.IsWord(p.Src, "COMMENT") && p.Peek().Kind == token.String:
-			if p.Next(); !slices.Contains(c.Lost, lostFieldComments) {
+			p.Next()
+			if !slices.Contains(c.Lost, lostFieldComments) {
 				c.Lost = append(c.Lost, lostFieldComments)
 			}
 		default:
