@@ -121,7 +121,7 @@ func read[N Node](l *token.Lexer, p *parser, rule func(*parser) N) (N, error) {
 
 // parse applies a rule of the grammar to the parser's text.
 func parse[N Node](p *parser, rule func(*parser) N) (tree N, err error) {
-	err = p.attempt(func() {
+	err = token.Try(func() {
 		if !utf8.ValidString(p.text) {
 			p.fail(doriserr.Parse, "the statement is not valid UTF-8")
 		}
@@ -135,21 +135,6 @@ func parse[N Node](p *parser, rule func(*parser) N) (tree N, err error) {
 		tree = n
 	})
 	return tree, err
-}
-
-// attempt turns a failure of the parser into an error.
-func (p *parser) attempt(read func()) (err error) {
-	defer func() {
-		switch r := recover().(type) {
-		case nil:
-		case failure:
-			err = r.err
-		default:
-			panic(r)
-		}
-	}()
-	read()
-	return nil
 }
 
 func (p *parser) checkHeight(n Node) {

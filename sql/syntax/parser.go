@@ -9,7 +9,7 @@ import (
 	"dorisgo/sql/token"
 )
 
-// parser is the state of one call. Its methods give up by panicking with a failure, which
+// parser is the state of one call. Its methods give up by token.Fail, which
 // keeps the grammar readable; no panic leaves the package.
 type parser struct {
 	lex token.Lexer
@@ -41,10 +41,8 @@ type cursor struct {
 	versioned bool
 }
 
-type failure struct{ err error }
-
 func (p *parser) fail(kind doriserr.Kind, format string, args ...any) {
-	panic(failure{doriserr.New(kind, format, args...)})
+	token.Fail(doriserr.New(kind, format, args...))
 }
 
 // wrong fails at the next token.
@@ -54,7 +52,7 @@ func (p *parser) wrong(expecting string) {
 		p.fail(doriserr.Parse, "mismatched input, expecting %s(line %d, pos %d)", expecting, line, col)
 	}
 	p.refuseForeignClause()
-	panic(failure{token.SyntaxError(p.lex.Src, p.tok, expecting)})
+	token.Fail(token.SyntaxError(p.lex.Src, p.tok, expecting))
 }
 
 func (p *parser) unsupported(format string, args ...any) {
@@ -96,7 +94,7 @@ func (p *parser) next() string {
 		return passed
 	}
 	if p.tokens++; p.tokens > MaxTokens && (!p.inChange || p.inUpsert || p.tokens > maxChangeTokens) {
-		panic(failure{ErrTooLong})
+		token.Fail(ErrTooLong)
 	}
 	return passed
 }

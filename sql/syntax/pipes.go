@@ -71,7 +71,7 @@ func (p *parser) findExpressions() {
 	p.inOther = true
 	for failures := 0; failures < maxFalseStarts && p.tok.Pos < len(p.text); {
 		p.tokens, p.depth, p.lambdaParams = 0, 0, nil
-		if p.attempt(p.nextExpression) != nil {
+		if token.Try(p.nextExpression) != nil {
 			failures++
 		}
 	}

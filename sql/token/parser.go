@@ -22,8 +22,11 @@ func Try(steps func()) (err error) {
 	return nil
 }
 
+// Fail gives up with an error, which Try returns.
+func Fail(err error) { panic(failure{err}) }
+
 // Fail gives up with an error.
-func (p *Parser) Fail(err error) { panic(failure{err}) }
+func (p *Parser) Fail(err error) { Fail(err) }
 
 // Wrong gives up with the SyntaxError at t.
 func (p *Parser) Wrong(t Token, expecting string) { p.Fail(SyntaxError(p.Src, t, expecting)) }
