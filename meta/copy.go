@@ -10,6 +10,12 @@ import (
 // Viewer gives access to a State under its read lock, as raftfsm.Node does.
 type Viewer interface{ View(func(*State)) }
 
+// Read returns what f finds in the State.
+func Read[T any](v Viewer, f func(*State) T) (found T) {
+	v.View(func(s *State) { found = f(s) })
+	return found
+}
+
 // copiedAtOnce is how many partitions CopyOf takes under one lock.
 const copiedAtOnce = 512
 

@@ -167,9 +167,7 @@ func (s *request) cancelBackup(st *ddl.CancelBackup) (meta.Command, error) {
 	if err != nil {
 		return nil, err
 	}
-	var jobs []*meta.BackupJob
-	s.Catalog.View(func(state *meta.State) { jobs = state.BackupJobs() })
-	for _, j := range jobs {
+	for _, j := range meta.Read(s.Catalog, (*meta.State).BackupJobs) {
 		if j.DB == db && j.Restore == st.Restore && !j.Ended {
 			return &meta.EndBackupJob{JobID: j.ID, Error: backup.Cancelled}, nil
 		}

@@ -134,8 +134,7 @@ func (s *request) checkMoved(ctx context.Context, old, next *meta.Resource) erro
 	if err != nil {
 		return err
 	}
-	var needed map[int64]string
-	s.Catalog.View(func(st *meta.State) { needed = st.ColdPartitions() })
+	needed := meta.Read(s.Catalog, (*meta.State).ColdPartitions)
 	for _, id := range found.PartitionIds {
 		delete(needed, id)
 	}

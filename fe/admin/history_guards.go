@@ -83,9 +83,7 @@ func (s *request) warnOfDroppedDatabase(st *ddl.DropDatabase) {
 
 // warnOfErasedHistories precedes the erasure of a table or a database from the recycle bin.
 func (s *request) warnOfErasedHistories(id int64) {
-	var recycled []*meta.RecycledTable
-	s.Catalog.View(func(st *meta.State) { recycled = st.RecycledTables() })
-	for _, r := range recycled {
+	for _, r := range meta.Read(s.Catalog, (*meta.State).RecycledTables) {
 		if !r.Erased && (r.Table.ID == id || r.Table.DBID == id) {
 			s.warnOfDroppedHistories(r.DatabaseName, r.Table, true)
 		}

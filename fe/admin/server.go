@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"sync"
 	"time"
 
 	"dorisgo/doriserr"
@@ -18,6 +17,7 @@ import (
 	"dorisgo/fe/routineload"
 	"dorisgo/fe/upkeep"
 	"dorisgo/fe/wallclock"
+	"dorisgo/internal/parallel"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
@@ -268,12 +268,7 @@ func (s *request) awaitBackends(ctx context.Context) {
 	s.Catalog.View(func(st *meta.State) { index, backends = st.CatalogIndex(), st.LiveBackends() })
 	ctx, cancel := context.WithTimeout(ctx, catalogWait)
 	defer cancel()
-	errs := make([]error, len(backends))
-	var calls sync.WaitGroup
-	for i, be := range backends {
-		calls.Go(func() { errs[i] = s.awaitBackend(ctx, be, index) })
-	}
-	calls.Wait()
+	errs := parallel.Map(backends, func(be *meta.Backend) error { return s.awaitBackend(ctx, be, index) })
 	for i, err := range errs {
 		if err != nil {
 			s.user.Warn(fmt.Sprintf("backend %d has not confirmed the change, and may read Stream Loads by the old definition: %s", backends[i].ID, err))

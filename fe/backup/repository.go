@@ -46,8 +46,7 @@ func (j *Jobs) writable(name string) (*meta.Repository, error) {
 
 // use sends a request to the first backend that answers.
 func (j *Jobs) use(ctx context.Context, repo *meta.Repository, q *bepb.RepositoryRequest) (reply *bepb.RepositoryReply, err error) {
-	var backends []*meta.Backend
-	j.Node.View(func(st *meta.State) { backends = st.Backends() })
+	backends := meta.Read(j.Node, (*meta.State).Backends)
 	q.Repository = address(repo)
 	err = j.Router.Health().Ask(ctx, backends, func(be *meta.Backend) error {
 		return j.call(be, func(c bepb.BackendClient) (err error) {

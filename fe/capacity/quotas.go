@@ -48,8 +48,7 @@ func (q *Quotas) Lead(ctx context.Context, _ uint64) {
 // Mark marks the databases that have reached their quota of data, or have got below it again. A new leader
 // lacks sizes at first, so it lifts a mark on incomplete reports only if it has waited for them.
 func (q *Quotas) Mark(ctx context.Context, waited bool) {
-	var dbs []*meta.Database
-	q.View(func(st *meta.State) { dbs = st.Databases() })
+	dbs := meta.Read(q, (*meta.State).Databases)
 	for _, db := range slices.DeleteFunc(dbs, func(d *meta.Database) bool { return d.DataQuota == 0 }) {
 		size, _ := q.Reports.Charged(db.ID)
 		full := size.LiveAll >= db.DataQuota

@@ -75,8 +75,7 @@ func (f *Facts) MayStop(r *fepb.MayStopRequest, up func(*meta.Backend) bool) (aw
 func losesMajority(members, down int) bool { return members-down-1 <= members/2 }
 
 func (f *Facts) awaitedFrontends(id string) (host string, down []string) {
-	var voters []*meta.Frontend
-	f.Catalog.View(func(st *meta.State) { voters = st.Frontends() })
+	voters := meta.Read(f.Catalog, (*meta.State).Frontends)
 	voters = slices.DeleteFunc(voters, func(fe *meta.Frontend) bool { return !f.Members.Votes(fe.ID) })
 	for _, fe := range voters {
 		switch seen, alive := f.Members.Seen(fe.ID); {

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"sync"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/parallel"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 )
@@ -44,7 +44,8 @@ func (t Trash) Bytes() (sum int64) {
 }
 
 // AskTrash sends a request to the named backends, or to all if none is named, at the same time.
-func (f *Facts) AskTrash(ctx context.Context, via TrashKeepers, names []string, r *bepb.TrashRequest) (all []Trash, err error) {
+func (f *Facts) AskTrash(ctx context.Context, via TrashKeepers, names []string, r *bepb.TrashRequest) (_ []Trash, err error) {
+	var asked []*meta.Backend
 	f.Catalog.View(func(st *meta.State) {
 		named := map[*meta.Backend]bool{}
 		for _, name := range names {
@@ -56,32 +57,29 @@ func (f *Facts) AskTrash(ctx context.Context, via TrashKeepers, names []string, 
 		}
 		for _, b := range st.Backends() {
 			if named[b] || len(names) == 0 {
-				all = append(all, Trash{Backend: b})
+				asked = append(asked, b)
 			}
 		}
 	})
 	if err != nil {
 		return nil, err
 	}
-	var calls sync.WaitGroup
-	for i := range all {
-		calls.Go(func() { all[i].ask(ctx, via, r) })
-	}
-	calls.Wait()
-	return all, nil
+	return parallel.Map(asked, func(b *meta.Backend) Trash { return askTrash(ctx, via, b, r) }), nil
 }
 
-func (t *Trash) ask(ctx context.Context, via TrashKeepers, r *bepb.TrashRequest) {
+func askTrash(ctx context.Context, via TrashKeepers, b *meta.Backend, r *bepb.TrashRequest) Trash {
+	t := Trash{Backend: b}
 	err := errors.New("it is not alive")
-	if t.Backend.Alive {
+	if b.Alive {
 		var reply *bepb.TrashReply
-		reply, err = via.Trash(ctx, t.Backend, r)
+		reply, err = via.Trash(ctx, b, r)
 		t.Roots = reply.GetRoots()
 	}
 	if doriserr.Is(err, doriserr.Unknown) || doriserr.Is(err, doriserr.Timeout) || doriserr.Is(err, doriserr.NoBackend) {
 		err = errors.New("it does not answer") // the text of a connection's error tells a user nothing
 	}
 	if err != nil {
-		t.Err = fmt.Errorf("backend %s: %w", HostPort(t.Backend.Host, t.Backend.HeartbeatPort), err)
+		t.Err = fmt.Errorf("backend %s: %w", HostPort(b.Host, b.HeartbeatPort), err)
 	}
+	return t
 }

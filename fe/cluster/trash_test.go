@@ -28,8 +28,8 @@ func TestWhyTheTrashIsNotKnown(t *testing.T) {
 		{doriserr.New(doriserr.NoBackend, "dial tcp: connection refused"), "it does not answer"},
 		{doriserr.New(doriserr.Internal, "the disk is read-only"), "the disk is read-only"},
 	} {
-		trash := Trash{Backend: &meta.Backend{Host: "a", HeartbeatPort: 9050, Alive: true}}
-		trash.ask(t.Context(), failingKeeper{tt.err}, &bepb.TrashRequest{})
+		be := &meta.Backend{Host: "a", HeartbeatPort: 9050, Alive: true}
+		trash := askTrash(t.Context(), failingKeeper{tt.err}, be, &bepb.TrashRequest{})
 		if got := trash.Err.Error(); got != "backend a:9050: "+tt.want {
 			t.Errorf("%v: %s", tt.err, got)
 		}

@@ -5,10 +5,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/parallel"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 )
@@ -20,8 +20,7 @@ const useTimeout = 10 * time.Minute
 func (c *Cooler) Use(ctx context.Context, r *meta.Resource, q *bepb.ResourceRequest) (reply *bepb.ResourceReply, err error) {
 	ctx, cancel := context.WithTimeout(ctx, useTimeout)
 	defer cancel()
-	var backends []*meta.Backend
-	c.Node.View(func(st *meta.State) { backends = st.Backends() })
+	backends := meta.Read(c.Node, (*meta.State).Backends)
 	q.Resource = &bepb.RepositoryAddress{Location: r.Location, Properties: r.Properties}
 	health := c.Router.Health()
 	if workers := health.Workers(backends); q.Action == bepb.ResourceRequest_PROBE && len(workers) > 0 {
@@ -41,16 +40,12 @@ func backendGone(err error) bool {
 
 // probe asks every backend, since each has its own network and identity. A backend that has just died is passed over.
 func (c *Cooler) probe(ctx context.Context, backends []*meta.Backend, q *bepb.ResourceRequest) error {
-	failures := make([]error, len(backends))
-	var probes sync.WaitGroup
-	for i, be := range backends {
-		probes.Go(func() {
-			if _, err := c.Backends.UseResource(ctx, be, q); err != nil {
-				failures[i] = fmt.Errorf("backend %s: %w", be.Host, cmp.Or(context.Cause(ctx), err))
-			}
-		})
-	}
-	probes.Wait()
+	failures := parallel.Map(backends, func(be *meta.Backend) error {
+		if _, err := c.Backends.UseResource(ctx, be, q); err != nil {
+			return fmt.Errorf("backend %s: %w", be.Host, cmp.Or(context.Cause(ctx), err))
+		}
+		return nil
+	})
 	if ctx.Err() == nil && slices.ContainsFunc(failures, func(err error) bool { return !backendGone(err) }) {
 		failures = slices.DeleteFunc(failures, backendGone)
 	}

@@ -56,17 +56,12 @@ func (sel *selector) outfile(ctx context.Context, tr *translate.Translated) (*be
 			out.TimeZone = sel.vars.Location().String()
 		}
 	}
-	for _, r := range sel.srv.repositories() {
+	for _, r := range meta.Read(sel.srv.Catalog, (*meta.State).Repositories) {
 		if strings.HasPrefix(r.Location, "file://") {
 			out.Repositories = append(out.Repositories, r.Location)
 		}
 	}
 	return out, nil
-}
-
-func (s *Server) repositories() (all []*meta.Repository) {
-	s.Catalog.View(func(st *meta.State) { all = st.Repositories() })
-	return all
 }
 
 // avoidRepositories calls avoid with the location of each backup repository and each folder of cold partitions, and returns the first error.
@@ -83,7 +78,7 @@ func (s *Server) avoidRepositories(avoid func(*files.Location) error) error {
 			return err
 		}
 	}
-	for _, r := range s.repositories() {
+	for _, r := range meta.Read(s.Catalog, (*meta.State).Repositories) {
 		l, err := files.ParseRepository(r.Location, r.Properties)
 		if err == nil {
 			err = avoid(l)

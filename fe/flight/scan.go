@@ -13,6 +13,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/result"
+	"dorisgo/internal/tcp"
 	"dorisgo/meta"
 )
 
@@ -24,7 +25,7 @@ func (o *output) Parts(cols []result.Column, parts []result.Part) error {
 
 // scanInfo tells a client where the parts of a scan are.
 func (s *Server) scanInfo(ctx context.Context, out *output, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	from := client{host: hostOf(header(ctx, ":authority")), encrypted: callerOf(ctx).encrypted, policy: header(ctx, "redirect-policy")}
+	from := client{host: tcp.Host(header(ctx, ":authority")), encrypted: callerOf(ctx).encrypted, policy: header(ctx, "redirect-policy")}
 	if from.policy == "" && s.opt.RedirectPolicy != nil {
 		from.policy = s.opt.RedirectPolicy()
 	}
@@ -73,7 +74,7 @@ func (c client) location(p result.Part) string {
 	case policy != "" || tagged:
 		return ""
 	}
-	if ip := net.ParseIP(host); host == "" || ip.IsUnspecified() || isLoopback(host) && !isLoopback(c.host) {
+	if ip := net.ParseIP(host); host == "" || ip.IsUnspecified() || tcp.IsLoopback(host) && !tcp.IsLoopback(c.host) {
 		return ""
 	}
 	scheme := "grpc+tcp://"
@@ -82,16 +83,6 @@ func (c client) location(p result.Part) string {
 	}
 	return scheme + net.JoinHostPort(host, strconv.Itoa(int(number)))
 }
-
-// hostOf is an address without its port and brackets.
-func hostOf(address string) string {
-	if host, _, err := net.SplitHostPort(address); err == nil {
-		return host
-	}
-	return strings.Trim(address, "[]")
-}
-
-func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
 // relay sends a part of a scan, which any frontend may have planned.
 func (s *Server) relay(handle []byte, stream flight.FlightService_DoGetServer) error {
@@ -102,7 +93,7 @@ func (s *Server) relay(handle []byte, stream flight.FlightService_DoGetServer) e
 		ctx, done = n.local.Beside(ctx, "sending a part of a scan")
 		defer done()
 	}
-	err := s.opt.Relay(ctx, handle, hostOf(who.remote.String()), s.relays, stream)
+	err := s.opt.Relay(ctx, handle, tcp.Host(who.remote.String()), s.relays, stream)
 	if doriserr.Is(err, doriserr.NoPrivilege) {
 		s.opt.Audit.Login("flight", who.remote.String(), who.user, err)
 	}

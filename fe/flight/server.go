@@ -203,7 +203,7 @@ func (s *Server) Stop(ctx context.Context) {
 	s.stopping = true
 	s.mu.Unlock()
 	// A result takes two calls, and gRPC admits no new call once it drains.
-	for s.expectsReaders() && retry.Sleep(ctx, 10*time.Millisecond) {
+	for slices.ContainsFunc(s.openCursors(), (*cursor).expectsReader) && retry.Sleep(ctx, 10*time.Millisecond) {
 	}
 	drained := make(chan struct{})
 	go func() {
@@ -221,10 +221,6 @@ func (s *Server) Stop(ctx context.Context) {
 	for _, c := range s.openCursors() {
 		c.close()
 	}
-}
-
-func (s *Server) expectsReaders() bool {
-	return slices.ContainsFunc(s.openCursors(), (*cursor).expectsReader)
 }
 
 func (s *Server) openCursors() []*cursor {

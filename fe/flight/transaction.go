@@ -146,8 +146,6 @@ func savepoint(ctx context.Context, txn []byte, verb string, id []byte) error {
 		if s.txn == nil {
 			return errNoTransaction
 		}
-		return s.within(txn, from, func() error { return s.runOwn(verb + quoteName(string(id))) })
+		return s.within(txn, from, func() error { return s.runOwn(string(token.AppendName([]byte(verb), string(id)))) })
 	})
 }
-
-func quoteName(name string) string { return string(token.AppendName(nil, name)) }

@@ -16,8 +16,7 @@ import (
 func Expire(ctx context.Context, node upkeep.Node, log *slog.Logger) {
 	var seen map[meta.LockLease]time.Time
 	for range retry.Every(ctx, time.Second) {
-		var locks meta.NamedLocks
-		node.View(func(st *meta.State) { locks = st.NamedLocks() })
+		locks := meta.Read(node, (*meta.State).NamedLocks)
 		earlier := seen
 		seen = map[meta.LockLease]time.Time{}
 		for _, r := range locks.Requests {

@@ -3,9 +3,8 @@ package page
 import (
 	"context"
 	"fmt"
-	"sync"
-	"sync/atomic"
 
+	"dorisgo/internal/parallel"
 	"dorisgo/meta"
 )
 
@@ -19,21 +18,15 @@ type health struct {
 }
 
 func pollHealth(ctx context.Context, v viewer) (any, error) {
-	var backends []*meta.Backend
-	v.Catalog.View(func(st *meta.State) { backends = st.Backends() })
-	var silent atomic.Int32
-	var wg sync.WaitGroup
-	for _, b := range backends {
-		wg.Go(func() {
-			if !b.Alive || v.Backends.Reach(ctx, b) != nil {
-				silent.Add(1)
-			}
-		})
+	backends := meta.Read(v.Catalog, (*meta.State).Backends)
+	var h health
+	for _, answers := range parallel.Map(backends, func(b *meta.Backend) bool { return b.Alive && v.Backends.Reach(ctx, b) == nil }) {
+		if !answers {
+			h.Silent++
+		}
 	}
-	wg.Wait()
-	h := health{Silent: int(silent.Load())}
-	switch leaderless := v.Show.Cluster.Leaderless; {
-	case leaderless != nil && leaderless():
+	switch {
+	case v.Show.Cluster.Leaderless():
 		h.Stopped = true
 		h.Trouble = "Writes have stopped: too few frontends answer."
 	case h.Silent == len(backends):

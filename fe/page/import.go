@@ -6,9 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
-	"net/netip"
 	"strings"
 	"time"
 
@@ -16,6 +14,7 @@ import (
 	"dorisgo/client/sniff"
 	"dorisgo/client/streamload"
 	"dorisgo/fe/mysql"
+	"dorisgo/internal/tcp"
 	"dorisgo/meta"
 	"dorisgo/sql/ddl"
 	"dorisgo/value"
@@ -116,8 +115,7 @@ func (u *upload) create(ctx context.Context, columns []streamload.Column) error 
 	if ddl.CheckDatabaseName(u.db) != nil || ddl.CheckTableName(u.table) != nil {
 		return fmt.Errorf("cannot create table %s.%s: a name has up to 64 letters, digits, - and _, and begins with a letter or _", u.db, u.table)
 	}
-	from, _ := netip.ParseAddrPort(u.remote) // package http made it
-	if err := u.p.cfg.Sessions.Run(ctx, mysql.Login{User: u.user, Remote: net.TCPAddrFromAddrPort(from)}, u.creation(columns), &recorder{}); err != nil {
+	if err := u.p.cfg.Sessions.Run(ctx, mysql.Login{User: u.user, Remote: tcp.Addr(u.remote)}, u.creation(columns), &recorder{}); err != nil {
 		return fmt.Errorf("cannot create table %s.%s: %s", u.db, u.table, failure(err).Error)
 	}
 	return nil

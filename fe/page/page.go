@@ -6,9 +6,7 @@ import (
 	"encoding/json"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
-	"net/netip"
 	"sync"
 	"time"
 
@@ -172,11 +170,6 @@ func writeJSON(w http.ResponseWriter, v any) {
 	// Either fails only if the browser has gone.
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTime))
 	_ = json.NewEncoder(w).Encode(v)
-}
-
-func remote(r *http.Request) net.Addr {
-	addr, _ := netip.ParseAddrPort(r.RemoteAddr) // package http made it
-	return net.TCPAddrFromAddrPort(addr)
 }
 
 // A quota has places for so many requests of a user, and of all.

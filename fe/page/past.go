@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"dorisgo/internal/parallel"
 	"dorisgo/internal/pulse"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
@@ -64,22 +65,17 @@ func (p *past) ask(ctx context.Context, cfg *Config, user string, ids []int64, n
 		ids = append(slices.Clip(ids), pulse.NoTable)
 	}
 	cfg.Catalog.View(func(st *meta.State) { backends = st.Backends() })
-	replies = make([]*bepb.StatusReply, len(backends))
-	var wg sync.WaitGroup
-	for i, b := range backends {
+	return backends, parallel.Map(backends, func(b *meta.Backend) *bepb.StatusReply {
 		if !b.Alive {
-			continue
+			return nil
 		}
-		wg.Go(func() {
-			// The error names addresses, which are not for every user.
-			if r, err := cfg.Backends.Status(ctx, b, ids...); err == nil {
-				replies[i] = r
-				p.add(reporter{user, b.ID, b.BootEpoch}, report{now, r.Seconds})
-			}
-		})
-	}
-	wg.Wait()
-	return backends, replies
+		r, err := cfg.Backends.Status(ctx, b, ids...)
+		if err != nil { // it names addresses, which are not for every user
+			return nil
+		}
+		p.add(reporter{user, b.ID, b.BootEpoch}, report{now, r.Seconds})
+		return r
+	})
 }
 
 // add replaces a reporter's last report, and forgets all that are too old to count.

@@ -13,6 +13,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
 	"dorisgo/fe/result"
+	"dorisgo/internal/tcp"
 	"dorisgo/sql/token"
 	"dorisgo/value"
 )
@@ -67,7 +68,7 @@ func (p *Page) sql(w http.ResponseWriter, r *http.Request, user string) error {
 	if err := readJSON(w, r, scriptBytes, &q); err != nil {
 		return err
 	}
-	session, err := p.cfg.Sessions.Open(r.Context(), mysql.Login{User: user, DB: q.DB, Remote: remote(r)})
+	session, err := p.cfg.Sessions.Open(r.Context(), mysql.Login{User: user, DB: q.DB, Remote: tcp.Addr(r.RemoteAddr)})
 	if err != nil {
 		return err
 	}

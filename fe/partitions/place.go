@@ -99,8 +99,7 @@ func (m *Maker) nextBuckets(t *meta.Table) int {
 // CheckNew is CheckRaise for a new table. Dead backends count, so that one sick node or a lost zone stops no sender that makes
 // its own tables. Place still needs a live majority.
 func (m *Maker) CheckNew(num int32) error {
-	var backends []*meta.Backend
-	m.View(func(st *meta.State) { backends = st.Backends() })
+	backends := meta.Read(m, (*meta.State).Backends)
 	return checkReplicas(num, len(slices.DeleteFunc(backends, func(b *meta.Backend) bool { return b.Decommissioned })))
 }
 

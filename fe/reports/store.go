@@ -127,8 +127,7 @@ func (s *Store) NoteReplicas(backendID int64, states ...*fepb.ReplicaState) {
 // sweep forgets the replicas that the catalog no longer has. The next sweep waits until there are twice as many
 // as are left, so that a report costs the same however many there are.
 func (s *Store) sweep() {
-	var tables []*meta.Table
-	s.node.View(func(st *meta.State) { tables = st.KeptTables() })
+	tables := meta.Read(s.node, (*meta.State).KeptTables)
 	live := map[replicaKey]int64{}
 	for _, t := range tables {
 		for _, p := range t.AllPartitions() {

@@ -186,8 +186,7 @@ func place(job *meta.RoutineLoad, start *routine.Start, topic *bepb.KafkaTopic) 
 
 // check asks one backend after another until one has a verdict.
 func (js *Jobs) check(ctx context.Context, job *meta.RoutineLoad, r *bepb.CheckJobRequest) (topic *bepb.KafkaTopic, err error) {
-	var live []*meta.Backend
-	js.Node.View(func(st *meta.State) { live = liveBackends(st) })
+	live := meta.Read(js.Node, liveBackends)
 	err = doriserr.New(doriserr.NoBackend, "no backend is alive to check the job")
 	for _, be := range js.Router.Health().Workers(live) {
 		topic, err = js.ask(ctx, be, job, r)

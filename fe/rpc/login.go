@@ -31,9 +31,7 @@ func (s *Server) ReportLogin(ctx context.Context, r *fepb.ReportLoginRequest) (*
 	if err := s.countLogin(ctx, r); err != nil {
 		return nil, s.fail(err)
 	}
-	reply := &fepb.ReportLoginReply{}
-	s.node.View(func(st *meta.State) { reply.CatalogIndex = st.CatalogIndex() })
-	return reply, nil
+	return &fepb.ReportLoginReply{CatalogIndex: meta.Read(s.node, (*meta.State).CatalogIndex)}, nil
 }
 
 func (s *Server) countLogin(ctx context.Context, r *fepb.ReportLoginRequest) error {

@@ -25,7 +25,5 @@ func (s *Server) AddPartitions(ctx context.Context, r *fepb.AddPartitionsRequest
 	if err != nil {
 		return nil, s.fail(err)
 	}
-	reply := &fepb.AddPartitionsReply{}
-	s.node.View(func(st *meta.State) { reply.Index = st.CatalogIndex() })
-	return reply, nil
+	return &fepb.AddPartitionsReply{Index: meta.Read(s.node, (*meta.State).CatalogIndex)}, nil
 }

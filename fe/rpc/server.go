@@ -548,9 +548,7 @@ func (s *Server) CatalogIndex(ctx context.Context, _ *fepb.CatalogIndexRequest) 
 	if _, err := s.node.ReadIndex(ctx, false); err != nil { // a backend without a lease takes loads by this answer
 		return nil, s.fail(err)
 	}
-	reply := &fepb.CatalogIndexReply{}
-	s.node.View(func(st *meta.State) { reply.Index = st.CatalogIndex() })
-	return reply, nil
+	return &fepb.CatalogIndexReply{Index: meta.Read(s.node, (*meta.State).CatalogIndex)}, nil
 }
 
 // Change implements fepb.FrontendServer. Other frontends send the commands of their

@@ -93,8 +93,7 @@ func (c *Clock) Observe(ctx context.Context, wall time.Time) {
 		return
 	}
 	defer c.unlockLog()
-	var needed bool
-	c.Node.View(func(st *meta.State) { needed = st.HasRetention() })
+	needed := meta.Read(c.Node, (*meta.State).HasRetention)
 	r := c.advance(wall, needed)
 	if old, ok := c.stored(); ok && old.near(r) || !ok && !needed {
 		return

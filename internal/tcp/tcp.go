@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/netip"
 	"strconv"
+	"strings"
 )
 
 // Listeners are ports that are opened one after the other, and closed together. The zero value has none.
@@ -48,3 +50,17 @@ func Port(l net.Listener) int {
 
 // IsLoopback reports whether a host is this machine to itself alone.
 func IsLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
+
+// Host is an address, or a Host header, without its port and brackets.
+func Host(address string) string {
+	if host, _, err := net.SplitHostPort(address); err == nil {
+		return host
+	}
+	return strings.Trim(address, "[]")
+}
+
+// Addr is the address in the RemoteAddr of an HTTP request.
+func Addr(remote string) net.Addr {
+	addr, _ := netip.ParseAddrPort(remote) // package http made it
+	return net.TCPAddrFromAddrPort(addr)
+}
