@@ -121,7 +121,7 @@ func (s *Server) checkTablets(st *ddl.AdminCheckTablets) error {
 	if !strings.EqualFold(kind, "consistency") {
 		return doriserr.New(doriserr.Analysis, "Should specify the type of ADMIN CHECK TABLET: \"type\" = \"consistency\"")
 	}
-	if !s.Catalog.IsLeader() || s.Cluster.Checks == nil {
+	if !s.Catalog.IsLeader() {
 		return cluster.ErrNoLeader
 	}
 	s.Cluster.Checks.Start(st.Tablets)

@@ -27,9 +27,9 @@ type Facts struct {
 	Processes *mysql.Server
 	// Slow are its latest slow statements.
 	Slow SlowLog
-	// LowOnSpace is why this frontend's disk takes no changes, if it does not; it may be nil.
+	// LowOnSpace is why this frontend's disk takes no changes, if it does not.
 	LowOnSpace func() error
-	// Leaderless reports whether no leader is known and too few frontends answer to elect one; it may be nil.
+	// Leaderless reports whether no leader is known and too few frontends answer to elect one.
 	Leaderless func() bool
 	// Router knows the suspects; nil if there are none.
 	Router *router.Router
@@ -40,13 +40,13 @@ type Facts struct {
 
 	Reports *reports.Store
 	Repairs Repairs
-	// Faults are the links and disks of nodes that fail or are slow; it may be nil.
+	// Faults are the links and disks of nodes that fail or are slow.
 	Faults func() []backends.Fault
-	// SenderNotices are the frontends' notices of direct writes; it may be nil.
+	// SenderNotices are the frontends' notices of direct writes.
 	SenderNotices func() []*fepb.SenderNotice
-	// Metadata is the memory that the catalog takes; it may be nil.
+	// Metadata is the memory that the catalog takes.
 	Metadata func() capacity.Usage
-	// Checks compares replicas; nil if this frontend cannot.
+	// Checks compares replicas.
 	Checks Checks
 	stops  delayedStops
 }

@@ -19,6 +19,8 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
 	"dorisgo/fe/admin"
+	"dorisgo/fe/backends"
+	"dorisgo/fe/capacity"
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/cooling"
 	"dorisgo/fe/dispatch"
@@ -218,7 +220,11 @@ func start(t *testing.T) (*world, func(user string) func(stmt string) (*client.R
 	log, limits, routes := slog.New(slog.DiscardHandler), func() admin.Limits { return w.limits }, &router.Router{}
 	catalog := &access.Catalog{Node: w, SchemaTable: show.SchemaTable, Logger: log}
 	w.reports = reports.New(w)
-	facts := &cluster.Facts{Catalog: catalog, Members: w, Full: routes.Full, Reports: w.reports, Repairs: w}
+	facts := &cluster.Facts{
+		Catalog: catalog, Members: w, Full: routes.Full, Reports: w.reports, Repairs: w, Checks: noChecks{},
+		LowOnSpace: func() error { return nil }, Leaderless: func() bool { return false }, Faults: func() []backends.Fault { return nil },
+		SenderNotices: func() []*fepb.SenderNotice { return nil }, Metadata: func() capacity.Usage { return capacity.Usage{} },
+	}
 	env := upkeep.Env{Catalog: catalog, Changer: w, Reports: w.reports, Limits: func() upkeep.Limits { return w.limits.Upkeep() }, Logger: log}
 	histories := &history.Keeper{Env: env}
 	s := New(Config{
@@ -657,3 +663,10 @@ func TestShowForms(t *testing.T) {
 func (*world) Salvage(context.Context, *meta.Backend, *bepb.SalvageRequest) (*bepb.SalvageReply, error) {
 	return &bepb.SalvageReply{}, nil
 }
+
+// noChecks has compared no replicas.
+type noChecks struct{}
+
+func (noChecks) Start([]int64) {}
+
+func (noChecks) Last(int64) (at time.Time, version int64, ok bool) { return at, 0, false }

@@ -12,10 +12,6 @@ import (
 	"dorisgo/sql/ddl"
 )
 
-func init() {
-	forms[ddl.ShowBackgroundJobs] = form{show: showBackgroundJobs, catchUp: current, onLeader: true}
-}
-
 // backgroundJob is a job with the names of its object. backend is 0 for a job of the leader.
 type backgroundJob struct {
 	*fepb.BackgroundJob

@@ -20,14 +20,6 @@ import (
 	"dorisgo/sql/token"
 )
 
-func init() {
-	forms[ddl.ShowBackup] = form{show: showBackupJobs, catchUp: current, onLeader: true}
-	forms[ddl.ShowRestore] = form{show: showBackupJobs, catchUp: current, onLeader: true}
-	forms[ddl.ShowRepositories] = form{show: showRepositories, catchUp: current}
-	forms[ddl.ShowCreateRepo] = form{show: showCreateRepository, catchUp: current}
-	forms[ddl.ShowSnapshot] = form{show: showSnapshots, catchUp: current}
-}
-
 // showBackupJobs is SHOW BACKUP and SHOW RESTORE. Jobs have no phases whose ends could be shown.
 func showBackupJobs(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 	restore, copying := st.Kind == ddl.ShowRestore, "UPLOADING"
@@ -38,9 +30,7 @@ func showBackupJobs(_ context.Context, s *request, st *ddl.Show) (*Result, error
 			"RestoreObjs CreateTime MetaPreparedTime SnapshotFinishedTime DownloadFinishedTime"
 	}
 	r := &Result{Columns: strings.Fields(columns + " FinishedTime UnfinishedTasks Progress TaskErrMsg Status Timeout"), like: 1}
-	var jobs []*meta.BackupJob
-	s.Catalog.View(func(state *meta.State) { jobs = state.BackupJobs() })
-	for _, j := range jobs {
+	for _, j := range meta.Read(s.Catalog, (*meta.State).BackupJobs) {
 		if j.DB != cmp.Or(st.DB, s.user.Vars.DB) || j.Restore != restore { // the database need not exist
 			continue
 		}

@@ -5,18 +5,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"dorisgo/meta"
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/token"
 )
-
-func init() {
-	forms[ddl.ShowResources] = form{show: showResources, catchUp: current}
-	forms[ddl.ShowStoragePolicy] = form{show: showStoragePolicies, catchUp: current}
-	forms[ddl.ShowPolicyUsing] = form{show: showPolicyUsing, catchUp: current}
-}
 
 func showResources(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"Name", "ResourceType", "Item", "Value"}}
@@ -26,7 +19,7 @@ func showResources(_ context.Context, s *request, _ *ddl.Show) (*Result, error) 
 			for _, key := range slices.Sorted(maps.Keys(res.Properties)) {
 				text := res.Properties[key]
 				if token.IsSecretName(key) {
-					text = "******"
+					text = masked
 				}
 				r.Rows = append(r.Rows, []string{res.Name, "s3", key, text})
 			}
@@ -41,7 +34,7 @@ func showStoragePolicies(_ context.Context, s *request, _ *ddl.Show) (*Result, e
 		for _, p := range st.StoragePolicies() {
 			at, ttl := "-1", itoa(p.AfterS)
 			if p.AtMs != 0 {
-				at, ttl = time.UnixMilli(p.AtMs).In(s.user.Vars.Location()).Format(time.DateTime), "-1"
+				at, ttl = s.localTime(p.AtMs), "-1"
 			}
 			r.Rows = append(r.Rows, []string{p.Name, itoa(p.ID), itoa(p.Version), "STORAGE", p.Resource, at, ttl})
 		}

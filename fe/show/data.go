@@ -12,11 +12,6 @@ import (
 	"dorisgo/sql/ddl"
 )
 
-func init() {
-	forms[ddl.ShowData] = form{show: showData, catchUp: current, onLeader: true}
-	forms[ddl.ShowDataSkew] = form{show: showDataSkew, catchUp: current, onLeader: true}
-}
-
 // ifKnown is a text computed from a size, or NULL if that is incomplete.
 func ifKnown(a reports.Size, text string) string {
 	if a.Unknown {

@@ -10,9 +10,6 @@ const (
 
 // nodeFaults lists the links and disks that fail, and those that are only slow.
 func (s *Server) nodeFaults() (failing, slow []Problem) {
-	if s.Cluster.Faults == nil {
-		return nil, nil
-	}
 	for _, f := range s.Cluster.Faults() {
 		p := Problem{Kind: problemLink, BackendID: f.BackendID, What: f.What, Cure: cureLink}
 		if f.Disk {
@@ -29,9 +26,6 @@ func (s *Server) nodeFaults() (failing, slow []Problem) {
 
 // brokenBackends has the worst fault of each broken backend.
 func (s *Server) brokenBackends() map[int64]backends.Fault {
-	if s.Cluster.Faults == nil {
-		return nil
-	}
 	broken := map[int64]backends.Fault{}
 	for _, f := range s.Cluster.Faults() {
 		if f.Broken && !broken[f.BackendID].Unreached {

@@ -12,12 +12,6 @@ import (
 	"dorisgo/sql/ddl"
 )
 
-func init() {
-	forms[ddl.ShowGrants] = form{show: showGrants, catchUp: current}
-	forms[ddl.ShowAllGrants] = form{show: showGrants, catchUp: current}
-	forms[ddl.ShowRoles] = form{show: showRoles, catchUp: current}
-}
-
 // showGrants shows what users may do, by their roles too.
 func showGrants(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"UserIdentity", "Comment", "Password", "Roles", "GlobalPrivs", "CatalogPrivs", "DatabasePrivs", "TablePrivs", "ColPrivs", "ResourcePrivs"}}

@@ -5,31 +5,23 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"dorisgo/fe/result"
 	"dorisgo/sql/ddl"
 )
-
-func init() {
-	forms[ddl.ShowBuildIndex] = form{show: showBuildIndex, catchUp: current}
-}
 
 // showBuildIndex lists each table's latest jobs, with a row for each of their partitions that still exists.
 func showBuildIndex(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 	_, tables, err := s.tablesOf(st.DB)
 	r := &Result{Columns: []string{"JobId", "TableName", "PartitionName", "AlterInvertedIndexes", "CreateTime", "FinishTime",
 		"TransactionId", "State", "Msg", "Progress"}}
-	at := func(ms int64) string {
-		return time.UnixMilli(ms).In(s.user.Vars.Location()).Format(time.DateTime + ".000")
-	}
 	for _, t := range tables {
 		for _, b := range t.IndexBuilds {
 			state, end := "RUNNING", result.Null
 			if b.Failure != "" {
-				state, end = "CANCELLED", at(b.EndMs)
+				state, end = "CANCELLED", s.localMillis(b.EndMs)
 			} else if b.Ended {
-				state, end = "FINISHED", at(b.EndMs)
+				state, end = "FINISHED", s.localMillis(b.EndMs)
 			}
 			index := fmt.Sprintf("ADD INDEX %s (`%s`)", b.Index.Name, strings.Join(b.Index.Columns, "`, `"))
 			if b.Index.Detail != "" {
@@ -37,7 +29,7 @@ func showBuildIndex(_ context.Context, s *request, st *ddl.Show) (*Result, error
 			}
 			for _, p := range t.Partitions {
 				if _, found := slices.BinarySearch(b.PartitionIDs, p.ID); found {
-					r.Rows = append(r.Rows, []string{itoa(b.ID), t.Name, t.PartitionLabel(p), "[" + index + "], ", at(b.StartMs), end, "-1", state, b.Failure, result.Null})
+					r.Rows = append(r.Rows, []string{itoa(b.ID), t.Name, t.PartitionLabel(p), "[" + index + "], ", s.localMillis(b.StartMs), end, "-1", state, b.Failure, result.Null})
 				}
 			}
 		}

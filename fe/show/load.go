@@ -20,10 +20,6 @@ import (
 	"dorisgo/sql/ddl"
 )
 
-func init() {
-	forms[ddl.ShowLoad] = form{show: showLoad, catchUp: linearizable}
-}
-
 // groupsTime is how long SHOW LOAD waits for backends to describe their groups.
 const groupsTime = 3 * time.Second
 

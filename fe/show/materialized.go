@@ -12,8 +12,6 @@ import (
 	"dorisgo/sql/syntax"
 )
 
-func init() { forms[ddl.ShowAlterRollup] = form{show: showAlterRollup, catchUp: current} }
-
 // showAlterRollup lists materialized views as jobs. Each is finished, since a view is exact from the start.
 func showAlterRollup(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 	db, tables, err := s.tablesOf(st.DB)

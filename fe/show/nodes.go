@@ -15,18 +15,11 @@ import (
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/result"
 	"dorisgo/fe/session"
+	"dorisgo/internal/parallel"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 	"dorisgo/sql/ddl"
 )
-
-func init() {
-	forms[ddl.ShowStatus] = form{show: showStatus}
-	forms[ddl.ShowProcesslist] = form{show: showProcesslist}
-	forms[ddl.ShowBackends] = form{show: showBackends, catchUp: lastKnown, onLeader: true}
-	forms[ddl.ShowFrontends] = form{show: showFrontends}
-	forms[ddl.ShowFrontendConfig] = form{show: showFrontendConfig}
-}
 
 func showStatus(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	return &Result{Columns: []string{"Variable_name", "Value"}, Rows: [][]string{{"Threads_connected", itoa(s.Cluster.Processes.Connections())}}}, nil
@@ -82,14 +75,8 @@ func (s *request) unreached(ctx context.Context) map[int64]bool {
 	if !s.leaderless {
 		return nil
 	}
-	var all []*meta.Backend
-	s.Catalog.View(func(st *meta.State) { all = st.Backends() })
-	errs := make([]error, len(all))
-	var wg sync.WaitGroup
-	for i, b := range all {
-		wg.Go(func() { errs[i] = s.Backends.Reach(ctx, b) })
-	}
-	wg.Wait()
+	all := meta.Read(s.Catalog, (*meta.State).Backends)
+	errs := parallel.Map(all, func(b *meta.Backend) error { return s.Backends.Reach(ctx, b) })
 	ids := map[int64]bool{}
 	for i, b := range all {
 		ids[b.ID] = errs[i] != nil
@@ -205,8 +192,7 @@ func (s *request) storedOn() map[int64]stored {
 }
 
 func showFrontendConfig(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
-	var shared map[string]string
-	s.Catalog.View(func(st *meta.State) { shared = st.Config() })
+	shared := meta.Read(s.Catalog, (*meta.State).Config)
 	r := &Result{Columns: []string{"Key", "Value"}}
 	for _, kv := range s.Settings.List() {
 		r.Rows = append(r.Rows, []string{kv[0], cmp.Or(shared[kv[0]], kv[1])})

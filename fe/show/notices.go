@@ -53,8 +53,7 @@ func showNotices(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 
 // fullTargets names the backends that a decommission may be waiting for.
 func (s *Server) fullTargets() (list []Problem) {
-	var backends []*meta.Backend
-	s.Catalog.View(func(st *meta.State) { backends = st.Backends() })
+	backends := meta.Read(s.Catalog, (*meta.State).Backends)
 	if !slices.ContainsFunc(backends, func(b *meta.Backend) bool { return b.Decommissioned }) {
 		return nil
 	}

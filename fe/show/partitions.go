@@ -19,11 +19,6 @@ import (
 	"dorisgo/sql/token"
 )
 
-func init() {
-	forms[ddl.ShowPartitions] = form{show: showPartitions, catchUp: lastKnown, onLeader: true}
-	forms[ddl.ShowDynamicTables] = form{show: showDynamicTables, catchUp: current, onLeader: true}
-}
-
 func showPartitions(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 	t, parts, err := s.partitionsOf(st, "")
 	if err != nil {
@@ -32,8 +27,7 @@ func showPartitions(_ context.Context, s *request, st *ddl.Show) (*Result, error
 	r := &Result{like: 1, Columns: []string{"PartitionId", "PartitionName", "VisibleVersion", "VisibleVersionTime", "State", "PartitionKey", "Range", "DistributionKey",
 		"Buckets", "ReplicationNum", "StorageMedium", "CooldownTime", "RemoteStoragePolicy", "LastConsistencyCheckTime", "DataSize", "IsInMemory",
 		"ReplicaAllocation", "IsMutable", "SyncWithBaseTables", "UnsyncTables", "CommittedVersion", "RowCount"}}
-	for i := range parts {
-		p := &parts[i]
+	for _, p := range parts {
 		size, count := sizeTexts(s.Cluster.Reports.Size(p.Partition))
 		r.Rows = append(r.Rows, []string{itoa(p.ID), p.Name, itoa(p.version.Visible), wallText(p.version.VisibleTimeMs), "NORMAL",
 			columnNames(t, t.Partitioning.Columns, ", "), rangeText(t, partition.Listed(t, p.Bounds)), cmp.Or(columnNames(t, t.DistCols, ", "), "RANDOM"),

@@ -97,10 +97,8 @@ func (s *Server) problems(user *access.User) (list []Problem) {
 	folders, _ := s.doubtedFolders()
 	faults, _ := s.nodeFaults()
 	list = slices.Concat(faults, list, retention, folders, s.stalledCooling(), s.stalledRoutineLoads(user), s.delayedStops())
-	if low := s.Cluster.LowOnSpace; low != nil {
-		if err := low(); err != nil {
-			list = append(list, Problem{Kind: problemDiskFull, What: fmt.Sprintf("frontend %s refuses loads and changes: %s", s.Cluster.Host, err), Cure: "free space on that disk"})
-		}
+	if err := s.Cluster.LowOnSpace(); err != nil {
+		list = append(list, Problem{Kind: problemDiskFull, What: fmt.Sprintf("frontend %s refuses loads and changes: %s", s.Cluster.Host, err), Cure: "free space on that disk"})
 	}
 	return list
 }

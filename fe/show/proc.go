@@ -15,10 +15,6 @@ import (
 	"dorisgo/sql/ddl"
 )
 
-func init() {
-	forms[ddl.ShowProc] = form{show: showProc, catchUp: lastKnown, onLeader: true}
-}
-
 // procs are the paths of SHOW PROC that we answer, with Doris' columns where it has them.
 var procs = map[string]func(context.Context, *request, *ddl.Show) (*Result, error){
 	"/backends":                        showBackends,
@@ -144,9 +140,7 @@ func showRunningTablets(_ context.Context, s *request, _ *ddl.Show) (*Result, er
 // showColocations lists the groups of colocated tables. A group has the id of its oldest table.
 func showColocations(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"GroupId", "GroupName", "TableIds", "BucketsNum", "ReplicaAllocation", "DistCols", "IsStable", "ErrorMsg"}}
-	var groups map[meta.Colocation][]*meta.Table
-	s.Catalog.View(func(st *meta.State) { groups = st.Colocations() })
-	for g, tables := range groups {
+	for g, tables := range meta.Read(s.Catalog, (*meta.State).Colocations) {
 		first, name, apart := tables[0], g.Name, ""
 		if g.DBID != 0 {
 			name = itoa(g.DBID) + "_" + name

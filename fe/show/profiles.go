@@ -15,10 +15,6 @@ import (
 	"dorisgo/value"
 )
 
-func init() {
-	forms[ddl.ShowQueryProfile] = form{show: showQueryProfile}
-}
-
 // A frontend keeps maxProfiles profiles, of at most profileLines lines of profileWidth bytes.
 const (
 	maxProfiles  = 100

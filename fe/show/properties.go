@@ -14,11 +14,6 @@ import (
 	"dorisgo/sql/eval"
 )
 
-func init() {
-	forms[ddl.ShowProperty] = form{show: showProperty, catchUp: current}
-	forms[ddl.ShowAllProperties] = form{show: showAllProperties, catchUp: current}
-}
-
 func showProperty(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 	name, err := access.AccountName(*cmp.Or(st.User, &ddl.UserName{Name: s.user.Vars.User, Host: "%"}))
 	if err != nil {
@@ -34,9 +29,7 @@ func showProperty(_ context.Context, s *request, st *ddl.Show) (*Result, error) 
 // showAllProperties has a row for each user. LIKE chooses the keys within the rows, as in Doris.
 func showAllProperties(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"User", "Properties"}, liked: true}
-	var users []*meta.User
-	s.Catalog.View(func(state *meta.State) { users = state.Users() })
-	for _, u := range users {
+	for _, u := range meta.Read(s.Catalog, (*meta.State).Users) {
 		chosen := map[string]string{}
 		for _, row := range s.properties(u) {
 			if st.Like == nil || eval.Like(*st.Like, row[0]) {

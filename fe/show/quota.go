@@ -24,16 +24,12 @@ func (s *request) quotaRows(name string) [][]string {
 }
 
 // reachedLimits are shown as notices, so that no user can make the cluster count as unhealthy.
-func (s *Server) reachedLimits() (list []Problem) {
-	s.Catalog.View(func(st *meta.State) { list = reachedQuotas(st) })
-	return append(list, s.metadataNearLimit()...)
+func (s *Server) reachedLimits() []Problem {
+	return append(meta.Read(s.Catalog, reachedQuotas), s.metadataNearLimit()...)
 }
 
 // metadataNearLimit has a problem once the metadata would take four fifths of its limit with rows in all tablets.
 func (s *Server) metadataNearLimit() []Problem {
-	if s.Cluster.Metadata == nil {
-		return nil
-	}
 	u := s.Cluster.Metadata()
 	if u.Limit == 0 || u.Filled < u.Limit/5*4 {
 		return nil

@@ -10,10 +10,6 @@ import (
 	"dorisgo/sql/ddl"
 )
 
-func init() {
-	forms[ddl.ShowRecycleBin] = form{show: showRecycleBin, catchUp: current, onLeader: true}
-}
-
 // recycled is an entry of the recycle bin.
 type recycled struct {
 	kind, name, db, table, partition string

@@ -13,11 +13,6 @@ import (
 	"dorisgo/sql/syntax"
 )
 
-func init() {
-	forms[ddl.ShowReplicaStatus] = form{show: showReplicaStatus, catchUp: lastKnown, onLeader: true}
-	forms[ddl.ShowReplicaSpread] = form{show: showReplicaSpread, catchUp: lastKnown, onLeader: true}
-}
-
 // The states of a replica in ADMIN SHOW REPLICA STATUS. SCHEMA_ERROR can be
 // asked for and is none of ours: rowsets carry their schema.
 var replicaStatuses = []string{"OK", "DEAD", "VERSION_ERROR", "SCHEMA_ERROR", "MISSING"}
@@ -47,8 +42,7 @@ func showReplicaStatus(_ context.Context, s *request, st *ddl.Show) (*Result, er
 		"VersionNum", "IsBad", "IsUserDrop", "State", "Status"}}
 	for _, p := range parts {
 		for _, tablet := range p.tablets {
-			for i := range tablet.replicas {
-				rep := &tablet.replicas[i]
+			for _, rep := range tablet.replicas {
 				_, _, versions := rep.counts()
 				r.Rows = append(r.Rows, []string{itoa(tablet.ID), itoa(rep.ID), itoa(rep.BackendID), itoa(rep.free), itoa(rep.failed), itoa(rep.free),
 					itoa(p.version.Committed), "-1", versions, "false", "false", "NORMAL", rep.status(p.version.Visible)})
@@ -81,8 +75,7 @@ func showReplicaSpread(_ context.Context, s *request, st *ddl.Show) (*Result, er
 	var counts, sizes int64
 	for _, p := range parts {
 		for _, tablet := range p.tablets {
-			for i := range tablet.replicas {
-				rep := &tablet.replicas[i]
+			for _, rep := range tablet.replicas {
 				if rep.backend == nil {
 					continue
 				}

@@ -18,12 +18,6 @@ import (
 	"dorisgo/sql/ddl"
 )
 
-func init() {
-	forms[ddl.ShowRoutineLoad] = form{show: showRoutineLoads, catchUp: current, onLeader: true}
-	forms[ddl.ShowRoutineTasks] = form{show: showRoutineTasks, catchUp: current, onLeader: true}
-	forms[ddl.ShowCreateRoutine] = form{show: showCreateRoutineLoad, catchUp: current}
-}
-
 // masked stands for a secret.
 const masked = "******"
 

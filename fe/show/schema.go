@@ -14,7 +14,7 @@ import (
 // Schema is information_schema as one query of a user sees it.
 type Schema struct {
 	s       *request
-	catalog *schemaCatalog
+	catalog schemaCatalog
 }
 
 // Schema takes the databases and tables that a user sees now.
@@ -26,7 +26,7 @@ func (s *Server) Schema(user *access.User) Schema {
 // Databases yields the names of the databases, each with its tables and views.
 func (sc Schema) Databases() iter.Seq2[string, []*meta.Table] {
 	return func(yield func(string, []*meta.Table) bool) {
-		for _, d := range sc.catalog.databases {
+		for _, d := range sc.catalog {
 			if !yield(d.name, d.tables) {
 				return
 			}
@@ -62,7 +62,7 @@ func (sc Schema) Rows(ctx context.Context, ref *logical.TableRef) (columns []val
 			wanted[t.Columns[i].Name] = string(value.AppendText(nil, s.Type, s.Ranges[0].Low.Value))
 		}
 	}
-	r := &schemaReader{ctx: ctx, s: sc.s, rights: sc.s.user.Rights(), schemaCatalog: sc.catalog.restrict(wanted), needs: func(column string) bool { return used[column] }}
+	r := &schemaReader{ctx: ctx, s: sc.s, rights: sc.s.user.Rights(), databases: sc.catalog.restrict(wanted), needs: func(column string) bool { return used[column] }}
 	return columns, func(yield func(*block.Block, error) bool) {
 		if t.rows == nil {
 			return

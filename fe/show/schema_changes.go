@@ -6,16 +6,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"dorisgo/fe/result"
 	"dorisgo/meta"
 	"dorisgo/sql/ddl"
 )
-
-func init() {
-	forms[ddl.ShowAlterColumn] = form{show: showAlterColumn, catchUp: current}
-}
 
 // lightChangeMs is the timeout shown for a change without a job: that of any change of the catalog.
 const lightChangeMs = 30_000
@@ -26,9 +21,7 @@ func showAlterColumn(_ context.Context, s *request, st *ddl.Show) (*Result, erro
 	r := &Result{Columns: []string{"JobId", "TableName", "CreateTime", "FinishTime", "IndexName", "IndexId", "OriginIndexId",
 		"SchemaVersion", "TransactionId", "State", "Msg", "Progress", "Timeout"}}
 	// With milliseconds, since clients find their job by the newest time.
-	at := func(ms int64) string {
-		return time.UnixMilli(ms).In(s.user.Vars.Location()).Format(time.DateTime + ".000")
-	}
+	at := s.localMillis
 	for _, t := range tables {
 		for _, c := range t.SchemaChanges {
 			state := "FINISHED"

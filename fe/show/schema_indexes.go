@@ -14,10 +14,6 @@ import (
 	"dorisgo/value"
 )
 
-func init() {
-	forms[ddl.ShowIndex] = form{show: showIndex, catchUp: current}
-}
-
 // indexRows are the rows of SHOW INDEX: one for each column of each index.
 func indexRows(t *meta.Table) (rows [][]string) {
 	for _, x := range t.Indexes {

@@ -24,10 +24,10 @@ import (
 
 // schemaReader makes the rows of one mention of a table of information_schema.
 type schemaReader struct {
-	ctx context.Context
-	s   *request
-	*schemaCatalog
-	rights priv.Rights
+	ctx       context.Context
+	s         *request
+	databases schemaCatalog
+	rights    priv.Rights
 	// needs says which columns, by name, the query looks at.
 	needs func(column string) bool
 	// add takes a row, with a cell for each column. It drops those after the query has stopped reading.
@@ -36,7 +36,7 @@ type schemaReader struct {
 }
 
 // schemaCatalog is what the user sees, the same for all tables of a query.
-type schemaCatalog struct{ databases []shownDatabase }
+type schemaCatalog []shownDatabase
 
 type shownDatabase struct {
 	name   string
@@ -44,8 +44,7 @@ type shownDatabase struct {
 }
 
 // visible are the databases and tables that the user sees.
-func (s *request) visible() *schemaCatalog {
-	c := &schemaCatalog{}
+func (s *request) visible() (c schemaCatalog) {
 	mine := s.user.Rights()
 	s.Catalog.View(func(st *meta.State) {
 		tables := map[int64][]*meta.Table{}
@@ -56,37 +55,36 @@ func (s *request) visible() *schemaCatalog {
 		}
 		for _, d := range st.Databases() {
 			if mine.See(meta.Scope{DB: d.Name}) {
-				c.databases = append(c.databases, shownDatabase{d.Name, tables[d.ID]})
+				c = append(c, shownDatabase{d.Name, tables[d.ID]})
 			}
 		}
 	})
-	for i := range c.databases {
-		d := &c.databases[i]
+	for i := range c {
+		d := &c[i]
 		d.tables = slices.DeleteFunc(d.tables, func(t *meta.Table) bool { return !mine.See(meta.Scope{DB: d.name, Table: t.Name}) })
 	}
-	c.databases = append(c.databases, shownDatabase{meta.InformationSchema, schemaList()})
+	c = append(c, shownDatabase{meta.InformationSchema, schemaList()})
 	if s.lacksMySQL() {
-		c.databases = append(c.databases, shownDatabase{name: priv.MySQLDatabase})
+		c = append(c, shownDatabase{name: priv.MySQLDatabase})
 	}
 	return c
 }
 
 // restrict leaves out what a query does not ask for: many ask for one table.
-func (c *schemaCatalog) restrict(wanted map[string]string) *schemaCatalog {
+func (c schemaCatalog) restrict(wanted map[string]string) (out schemaCatalog) {
 	db, oneDB := wanted["TABLE_SCHEMA"]
 	table, oneTable := wanted["TABLE_NAME"]
 	if !oneDB && !oneTable {
 		return c
 	}
-	out := &schemaCatalog{}
-	for _, d := range c.databases {
+	for _, d := range c {
 		if oneDB && d.name != db {
 			continue
 		}
 		if oneTable {
 			d.tables = slices.DeleteFunc(slices.Clone(d.tables), func(t *meta.Table) bool { return t.Name != table })
 		}
-		out.databases = append(out.databases, d)
+		out = append(out, d)
 	}
 	return out
 }

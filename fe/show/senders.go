@@ -26,10 +26,7 @@ var senderCures = map[string]string{
 // senderNotices lists the tables and databases whose direct writes keep being refused on any node.
 // They are notices, so that no sender can make the cluster count as unhealthy. They quote only rows that the user may see, and none if that is nil.
 func (s *Server) senderNotices(user *access.User) (list []Problem) {
-	var all []*fepb.SenderNotice
-	if s.Cluster.SenderNotices != nil {
-		all = s.Cluster.SenderNotices()
-	}
+	all := s.Cluster.SenderNotices()
 	beats := s.Cluster.Reports.Beats()
 	s.Catalog.View(func(st *meta.State) {
 		for _, b := range st.Backends() {

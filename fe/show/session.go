@@ -7,13 +7,6 @@ import (
 	"dorisgo/sql/translate"
 )
 
-func init() {
-	forms[ddl.ShowVariables] = form{show: showVariables}
-	forms[ddl.ShowWarnings] = form{show: showWarnings}
-	forms[ddl.ShowWarningCount] = form{show: countWarnings}
-	forms[ddl.ShowLastInsert] = form{show: showLastInsert}
-}
-
 func showVariables(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"Variable_name", "Value", "Default_Value", "Changed"}}
 	rows := s.user.Vars.Show

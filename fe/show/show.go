@@ -86,23 +86,77 @@ type form struct {
 var lastKnown, current, linearizable = (*access.User).TryCatchUp, (*access.User).CatchUp, (*access.User).ReadIndex
 
 // forms is every SHOW that we answer.
-var forms = map[ddl.ShowKind]form{}
+var forms = map[ddl.ShowKind]form{
+	ddl.ShowAllGrants:      {show: showGrants, catchUp: current},
+	ddl.ShowAllProperties:  {show: showAllProperties, catchUp: current},
+	ddl.ShowAlterColumn:    {show: showAlterColumn, catchUp: current},
+	ddl.ShowAlterRollup:    {show: showAlterRollup, catchUp: current},
+	ddl.ShowBackends:       {show: showBackends, catchUp: lastKnown, onLeader: true},
+	ddl.ShowBackgroundJobs: {show: showBackgroundJobs, catchUp: current, onLeader: true},
+	ddl.ShowBackup:         {show: showBackupJobs, catchUp: current, onLeader: true},
+	ddl.ShowBuildIndex:     {show: showBuildIndex, catchUp: current},
+	ddl.ShowColumns:        {show: showColumns, catchUp: current},
+	ddl.ShowCreateDatabase: {show: showCreateDatabase, catchUp: current},
+	ddl.ShowCreateRepo:     {show: showCreateRepository, catchUp: current},
+	ddl.ShowCreateRoutine:  {show: showCreateRoutineLoad, catchUp: current},
+	ddl.ShowCreateTable:    {show: showCreateTable, catchUp: current},
+	ddl.ShowCreateView:     {show: showCreateView, catchUp: current},
+	ddl.ShowData:           {show: showData, catchUp: current, onLeader: true},
+	ddl.ShowDataSkew:       {show: showDataSkew, catchUp: current, onLeader: true},
+	ddl.ShowDatabases:      {show: showDatabases, catchUp: current},
+	ddl.ShowDynamicTables:  {show: showDynamicTables, catchUp: current, onLeader: true},
+	ddl.ShowFrontendConfig: {show: showFrontendConfig},
+	ddl.ShowFrontends:      {show: showFrontends},
+	ddl.ShowGrants:         {show: showGrants, catchUp: current},
+	ddl.ShowIndex:          {show: showIndex, catchUp: current},
+	ddl.ShowLastInsert:     {show: showLastInsert},
+	ddl.ShowLoad:           {show: showLoad, catchUp: linearizable},
+	ddl.ShowLoadWarnings:   {show: showLoadWarnings, catchUp: current},
+	ddl.ShowPartitions:     {show: showPartitions, catchUp: lastKnown, onLeader: true},
+	ddl.ShowPolicyUsing:    {show: showPolicyUsing, catchUp: current},
+	ddl.ShowProc:           {show: showProc, catchUp: lastKnown, onLeader: true},
+	ddl.ShowProcesslist:    {show: showProcesslist},
+	ddl.ShowProperty:       {show: showProperty, catchUp: current},
+	ddl.ShowQueryProfile:   {show: showQueryProfile},
+	ddl.ShowRecycleBin:     {show: showRecycleBin, catchUp: current, onLeader: true},
+	ddl.ShowReplicaSpread:  {show: showReplicaSpread, catchUp: lastKnown, onLeader: true},
+	ddl.ShowReplicaStatus:  {show: showReplicaStatus, catchUp: lastKnown, onLeader: true},
+	ddl.ShowRepositories:   {show: showRepositories, catchUp: current},
+	ddl.ShowResources:      {show: showResources, catchUp: current},
+	ddl.ShowRestore:        {show: showBackupJobs, catchUp: current, onLeader: true},
+	ddl.ShowRoles:          {show: showRoles, catchUp: current},
+	ddl.ShowRoutineLoad:    {show: showRoutineLoads, catchUp: current, onLeader: true},
+	ddl.ShowRoutineTasks:   {show: showRoutineTasks, catchUp: current, onLeader: true},
+	ddl.ShowSnapshot:       {show: showSnapshots, catchUp: current},
+	ddl.ShowStatus:         {show: showStatus},
+	ddl.ShowStoragePolicy:  {show: showStoragePolicies, catchUp: current},
+	ddl.ShowStreamLoad:     {show: showStreamLoad, catchUp: linearizable},
+	ddl.ShowTableStatus:    {show: showTableStatus, catchUp: current, onLeader: true},
+	ddl.ShowTables:         {show: showTables, catchUp: current},
+	ddl.ShowTablet:         {show: showTablet, catchUp: current},
+	ddl.ShowTablets:        {show: showTablets, catchUp: lastKnown, onLeader: true},
+	ddl.ShowTransaction:    {show: showTransaction, catchUp: linearizable},
+	ddl.ShowTrash:          {show: showTrash, catchUp: lastKnown},
+	ddl.ShowVariables:      {show: showVariables},
+	ddl.ShowView:           {show: showView, catchUp: current},
+	ddl.ShowViews:          {show: showTables, catchUp: current},
+	ddl.ShowWarningCount:   {show: countWarnings},
+	ddl.ShowWarnings:       {show: showWarnings},
 
-// Clients ask for the empty ones, and expect no error.
-func init() {
-	forms[ddl.ShowErrors] = empty("Level", "Code", "Message")
-	forms[ddl.ShowErrorCount] = fixed([]string{"@@session.error_count"}, []string{"0"})
-	forms[ddl.ShowEngines] = fixed([]string{"Engine", "Support", "Comment", "Transactions", "XA", "Savepoints"}, []string{"OLAP", "YES", "Default storage engine", "NO", "NO", "NO"}, []string{"InnoDB", "YES", "Another name for OLAP", "YES", "NO", "YES"})
-	forms[ddl.ShowCollation] = fixed([]string{"Collation", "Charset", "Id", "Default", "Compiled", "Sortlen"}, []string{session.Collation, session.Charset, "309", "Yes", "Yes", "1"}, []string{"utf8_general_ci", "utf8", "33", "", "Yes", "1"})
-	forms[ddl.ShowCharset] = fixed([]string{"Charset", "Description", "Default collation", "Maxlen"}, []string{session.Charset, "UTF-8 Unicode", session.Collation, "4"}, []string{"utf8", "UTF-8 Unicode", "utf8_general_ci", "3"})
-	forms[ddl.ShowPrivileges] = fixed([]string{"Privilege", "Context", "Comment"}, priv.List()...)
-	forms[ddl.ShowPlugins] = empty("Name", "Status", "Type", "Library", "License")
-	forms[ddl.ShowTriggers] = empty("Trigger", "Event", "Table", "Statement", "Timing", "Created", "sql_mode", "Definer", "character_set_client", "collation_connection", "Database Collation")
-	forms[ddl.ShowEvents] = empty("Db", "Name", "Definer", "Time zone", "Type", "Execute at", "Interval value", "Interval field", "Starts", "Ends", "Status", "Originator", "character_set_client", "collation_connection", "Database Collation")
-	forms[ddl.ShowProcedureStatus] = empty("Db", "Name", "Type", "Definer", "Modified", "Created", "Security_type", "Comment", "character_set_client", "collation_connection", "Database Collation")
-	forms[ddl.ShowFunctionStatus] = empty("Db", "Name", "Type", "Definer", "Modified", "Created", "Security_type", "Comment", "character_set_client", "collation_connection", "Database Collation")
-	forms[ddl.ShowOpenTables] = empty("Database", "Table", "In_use", "Name_locked")
-	forms[ddl.ShowCatalogs] = fixed([]string{"CatalogId", "CatalogName", "Type", "IsCurrent", "CreateTime", "LastUpdateTime", "Comment"}, []string{"0", "internal", "internal", "yes", "UNRECORDED", "", "Doris internal catalog"})
+	// Clients ask for the empty ones, and expect no error.
+	ddl.ShowErrors:          empty("Level", "Code", "Message"),
+	ddl.ShowErrorCount:      fixed([]string{"@@session.error_count"}, []string{"0"}),
+	ddl.ShowEngines:         fixed([]string{"Engine", "Support", "Comment", "Transactions", "XA", "Savepoints"}, []string{"OLAP", "YES", "Default storage engine", "NO", "NO", "NO"}, []string{"InnoDB", "YES", "Another name for OLAP", "YES", "NO", "YES"}),
+	ddl.ShowCollation:       fixed([]string{"Collation", "Charset", "Id", "Default", "Compiled", "Sortlen"}, []string{session.Collation, session.Charset, "309", "Yes", "Yes", "1"}, []string{"utf8_general_ci", "utf8", "33", "", "Yes", "1"}),
+	ddl.ShowCharset:         fixed([]string{"Charset", "Description", "Default collation", "Maxlen"}, []string{session.Charset, "UTF-8 Unicode", session.Collation, "4"}, []string{"utf8", "UTF-8 Unicode", "utf8_general_ci", "3"}),
+	ddl.ShowPrivileges:      fixed([]string{"Privilege", "Context", "Comment"}, priv.List()...),
+	ddl.ShowPlugins:         empty("Name", "Status", "Type", "Library", "License"),
+	ddl.ShowTriggers:        empty("Trigger", "Event", "Table", "Statement", "Timing", "Created", "sql_mode", "Definer", "character_set_client", "collation_connection", "Database Collation"),
+	ddl.ShowEvents:          empty("Db", "Name", "Definer", "Time zone", "Type", "Execute at", "Interval value", "Interval field", "Starts", "Ends", "Status", "Originator", "character_set_client", "collation_connection", "Database Collation"),
+	ddl.ShowProcedureStatus: empty("Db", "Name", "Type", "Definer", "Modified", "Created", "Security_type", "Comment", "character_set_client", "collation_connection", "Database Collation"),
+	ddl.ShowFunctionStatus:  empty("Db", "Name", "Type", "Definer", "Modified", "Created", "Security_type", "Comment", "character_set_client", "collation_connection", "Database Collation"),
+	ddl.ShowOpenTables:      empty("Database", "Table", "In_use", "Name_locked"),
+	ddl.ShowCatalogs:        fixed([]string{"CatalogId", "CatalogName", "Type", "IsCurrent", "CreateTime", "LastUpdateTime", "Comment"}, []string{"0", "internal", "internal", "yes", "UNRECORDED", "", "Doris internal catalog"}),
 }
 
 func empty(columns ...string) form { return fixed(columns) }
@@ -146,7 +200,7 @@ func (s *Server) Run(ctx context.Context, user *access.User, st *ddl.Show, sql s
 }
 
 func (s *request) askLeader(ctx context.Context, sql string) (*Result, error) {
-	if s.Cluster.Leaderless != nil && s.Cluster.Leaderless() { // a status has several statements, and each would wait in vain
+	if s.Cluster.Leaderless() { // a status has several statements, and each would wait in vain
 		return nil, cluster.ErrNoLeader
 	}
 	reply, err := s.Cluster.AskLeader(ctx, s.user, sql, cluster.ShowTimeout)
@@ -171,9 +225,6 @@ func (r *Result) narrow(st *ddl.Show) error {
 		r.Rows = slices.DeleteFunc(r.Rows, func(row []string) bool {
 			return !st.Where.Match(func(c string) (string, bool) {
 				i := r.column(c)
-				if i < 0 {
-					return "", false
-				}
 				return row[i], row[i] != result.Null
 			})
 		})
@@ -239,6 +290,11 @@ func (s *request) localTime(ms int64) string {
 		return result.Null
 	}
 	return time.UnixMilli(ms).In(s.user.Vars.Location()).Format(time.DateTime)
+}
+
+// localMillis is a wall clock in the session's time zone, with its milliseconds.
+func (s *request) localMillis(ms int64) string {
+	return time.UnixMilli(ms).In(s.user.Vars.Location()).Format(time.DateTime + ".000")
 }
 
 func itoa[T int | int32 | int64](n T) string { return strconv.FormatInt(int64(n), 10) }

@@ -27,11 +27,7 @@ func (s *Server) SlowQueries(ctx context.Context, user *access.User, r *fepb.Slo
 
 func (r *schemaReader) slowQueries() error {
 	for _, q := range r.s.SlowQueries(r.ctx, r.s.user, &fepb.SlowQueriesRequest{Limit: cluster.MaxSlowQueries}) {
-		var failure cell
-		if q.Error != "" {
-			failure = q.Error
-		}
-		r.add(r.s.localTime(q.StartMs), itoa(q.Ms), q.User, q.Host, q.Db, itoa(q.Rows), failure, q.Statement, q.Id, q.Frontend,
+		r.add(r.s.localTime(q.StartMs), itoa(q.Ms), q.User, q.Host, q.Db, itoa(q.Rows), cellOf(q.Error, ""), q.Statement, q.Id, q.Frontend,
 			itoa(q.ScanRows), itoa(q.ScanBytes), itoa(q.CpuMs), itoa(q.PeakBytes), itoa(q.QueueMs))
 	}
 	return nil

@@ -20,11 +20,6 @@ import (
 	"dorisgo/sql/syntax"
 )
 
-func init() {
-	forms[ddl.ShowStreamLoad] = form{show: showStreamLoad, catchUp: linearizable}
-	forms[ddl.ShowLoadWarnings] = form{show: showLoadWarnings, catchUp: current}
-}
-
 // streamLoadTime bounds the questions to the BEs.
 const streamLoadTime = 10 * time.Second
 
@@ -103,8 +98,7 @@ func withoutRows(l *bepb.StreamLoadRecord) *bepb.StreamLoadRecord {
 func (s *Server) streamLoads(ctx context.Context, user *access.User, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
 	ctx, cancel := context.WithTimeout(ctx, streamLoadTime)
 	defer cancel()
-	var backends []*meta.Backend
-	s.Catalog.View(func(st *meta.State) { backends = st.Backends() })
+	backends := meta.Read(s.Catalog, (*meta.State).Backends)
 	suspects := s.Cluster.Router.Pinged()
 	lists := make([][]*bepb.StreamLoadRecord, len(backends))
 	answered := make([]bool, len(backends))

@@ -20,16 +20,6 @@ import (
 	"dorisgo/sql/eval"
 )
 
-func init() {
-	forms[ddl.ShowDatabases] = form{show: showDatabases, catchUp: current}
-	forms[ddl.ShowTables] = form{show: showTables, catchUp: current}
-	forms[ddl.ShowTableStatus] = form{show: showTableStatus, catchUp: current, onLeader: true}
-	forms[ddl.ShowColumns] = form{show: showColumns, catchUp: current}
-	forms[ddl.ShowCreateTable] = form{show: showCreateTable, catchUp: current}
-	forms[ddl.ShowCreateDatabase] = form{show: showCreateDatabase, catchUp: current}
-	forms[ddl.ShowViews] = form{show: showTables, catchUp: current}
-}
-
 func showDatabases(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"Database"}}
 	mine := s.user.Rights()

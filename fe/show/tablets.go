@@ -15,11 +15,6 @@ import (
 	"dorisgo/sql/ddl"
 )
 
-func init() {
-	forms[ddl.ShowTablets] = form{show: showTablets, catchUp: lastKnown, onLeader: true}
-	forms[ddl.ShowTablet] = form{show: showTablet, catchUp: current}
-}
-
 func showTablets(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 	_, parts, err := s.partitionsOf(st, "Unknown partition")
 	if err != nil {
@@ -30,8 +25,7 @@ func showTablets(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 		"PathHash", "Path", "MetaUrl", "CompactionStatus", "CooldownReplicaId", "CooldownMetaId"}}
 	for _, p := range parts {
 		for _, tablet := range p.tablets {
-			for i := range tablet.replicas {
-				rep := &tablet.replicas[i]
+			for _, rep := range tablet.replicas {
 				bytes, rows, versions := rep.counts()
 				checkedAt, checkedVersion := s.checked(tablet.ID)
 				r.Rows = append(r.Rows, []string{itoa(tablet.ID), itoa(rep.ID), itoa(rep.BackendID), "-1", itoa(rep.free), itoa(rep.free), itoa(rep.failed), result.Null,
@@ -72,10 +66,8 @@ func showTablet(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
 
 // checked is a tablet's newest comparison as SHOW TABLETS has it.
 func (s *Server) checked(tabletID int64) (at, version string) {
-	if s.Cluster.Checks != nil {
-		if t, v, ok := s.Cluster.Checks.Last(tabletID); ok {
-			return t.Format(time.DateTime), itoa(v)
-		}
+	if t, v, ok := s.Cluster.Checks.Last(tabletID); ok {
+		return t.Format(time.DateTime), itoa(v)
 	}
 	return result.Null, "-1"
 }

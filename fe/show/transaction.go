@@ -16,10 +16,6 @@ import (
 	"dorisgo/sql/ddl"
 )
 
-func init() {
-	forms[ddl.ShowTransaction] = form{show: showTransaction, catchUp: linearizable}
-}
-
 var errTransactionWhere = doriserr.New(doriserr.Analysis, `Where clause should looks like one of: WHERE id = n, WHERE label = "l", WHERE status = "prepare"`)
 
 // showTransaction shows the transactions of a database that a WHERE of id, label

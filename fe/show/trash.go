@@ -9,10 +9,6 @@ import (
 	"dorisgo/sql/ddl"
 )
 
-func init() {
-	forms[ddl.ShowTrash] = form{show: showTrash, catchUp: lastKnown}
-}
-
 // showTrash lists backends, or the roots of the one that is named. As in Doris, the size is empty
 // for a backend that does not answer.
 func showTrash(ctx context.Context, s *request, st *ddl.Show) (*Result, error) {

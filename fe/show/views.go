@@ -13,11 +13,6 @@ import (
 	"dorisgo/value"
 )
 
-func init() {
-	forms[ddl.ShowView] = form{show: showView, catchUp: current}
-	forms[ddl.ShowCreateView] = form{show: showCreateView, catchUp: current}
-}
-
 // retyped gives a view the column types that it has now. They change with what it reads: a
 // dump, for one, creates views over placeholders. An invalid view keeps the stored types.
 func (s *request) retyped(db string, t *meta.Table) *meta.Table {
