@@ -2,18 +2,19 @@ package mysql
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 
 	proto "github.com/go-mysql-org/go-mysql/mysql"
 
 	"dorisgo/internal/origin"
+	"dorisgo/internal/tcp"
 )
 
 // authenticate checks that the client is who it says. fresh asks the client to
@@ -68,15 +69,13 @@ func (c *conn) authenticate(ctx context.Context, r *login, fresh bool) error {
 	case cred.Unchecked:
 		c.server.opt.Audit.UncheckedLogin(c.w.conn.RemoteAddr().String(), r.user)
 	case !proved || !found:
-		return accessDenied(r.user, hostOf(c.w.conn.RemoteAddr()), !noPassword(auth))
+		return accessDenied(r.user, tcp.Host(c.remote), !noPassword(auth))
 	}
 	if plugin == proto.AUTH_NATIVE_PASSWORD && len(cred.Native) > 0 {
 		r.certificateProof = c.proveCertificate(cred.Native)
 	}
 	if !inFull && plugin == proto.AUTH_CACHING_SHA2_PASSWORD && !noPassword(auth) {
-		c.w.begin()
-		c.w.out = append(c.w.out, 0x01, proto.CACHE_SHA2_FAST_AUTH)
-		return c.w.end()
+		return c.w.write(0x01, proto.CACHE_SHA2_FAST_AUTH)
 	}
 	return nil
 }
@@ -102,14 +101,12 @@ func (c *conn) switchPlugin(plugin string) ([]byte, error) {
 		return nil, errOldClient
 	}
 	c.newSalt()
-	c.w.begin()
-	b := append(c.w.out, 0xfe)
-	b = append(append(b, plugin...), 0)
-	c.w.out = append(append(b, c.salt[:]...), 0)
-	if err := c.w.end(); err != nil {
-		return nil, err
-	}
-	if err := c.w.flush(); err != nil {
+	return c.ask(fmt.Appendf(nil, "\xfe%s\x00%s\x00", plugin, c.salt[:])...)
+}
+
+// ask sends a packet of the login, and returns the client's answer.
+func (c *conn) ask(payload ...byte) ([]byte, error) {
+	if err := cmp.Or(c.w.write(payload...), c.w.flush()); err != nil {
 		return nil, err
 	}
 	return c.readSmall()
@@ -118,15 +115,7 @@ func (c *conn) switchPlugin(plugin string) ([]byte, error) {
 // provesInFull asks a client of caching_sha2_password for the password itself, which
 // TLS hides, and compares it with the native hash.
 func (c *conn) provesInFull(cred Credential) (bool, error) {
-	c.w.begin()
-	c.w.out = append(c.w.out, 0x01, proto.CACHE_SHA2_FULL_AUTH)
-	if err := c.w.end(); err != nil {
-		return false, err
-	}
-	if err := c.w.flush(); err != nil {
-		return false, err
-	}
-	password, err := c.readSmall()
+	password, err := c.ask(0x01, proto.CACHE_SHA2_FULL_AUTH)
 	if err != nil {
 		return false, err
 	}
@@ -160,12 +149,4 @@ func provesSHA2(auth, salt, stored []byte) bool {
 	subtle.XORBytes(stage, stage, auth)
 	again := sha256.Sum256(stage)
 	return subtle.ConstantTimeCompare(again[:], stored) == 1
-}
-
-func hostOf(a net.Addr) string {
-	host, _, err := net.SplitHostPort(a.String())
-	if err != nil {
-		return a.String()
-	}
-	return host
 }

@@ -53,6 +53,18 @@ var wireTypes = [...]wireType{
 	value.Struct:   {proto.MYSQL_TYPE_STRING, value.MaxStringLength},
 }
 
+// writeColumns writes a packet with the definition of each column.
+func (w *wire) writeColumns(cols []result.Column, fieldList bool) error {
+	for i := range cols {
+		w.begin()
+		w.out = appendColumn(w.out, &cols[i], fieldList)
+		if err := w.end(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // appendColumn appends a column definition's payload. fieldList adds the
 // default value's place, which only COM_FIELD_LIST has.
 func appendColumn(b []byte, c *result.Column, fieldList bool) []byte {
@@ -111,10 +123,5 @@ func appendColumn(b []byte, c *result.Column, fieldList bool) []byte {
 	return b
 }
 
-// appendParameter appends the definition of a `?`.
-func appendParameter(b []byte) []byte {
-	b = appendLenString(b, "def")
-	b = append(b, 0, 0, 0, 1, '?', 0, 0x0c, binaryCharset, 0)
-	b = binary.LittleEndian.AppendUint32(b, 0)
-	return append(b, proto.MYSQL_TYPE_VAR_STRING, 0, 0, 0, 0, 0)
-}
+// parameterDefinition is the payload that defines a `?`.
+var parameterDefinition = []byte{3, 'd', 'e', 'f', 0, 0, 0, 1, '?', 0, 0x0c, binaryCharset, 0, 0, 0, 0, 0, proto.MYSQL_TYPE_VAR_STRING, 0, 0, 0, 0, 0}

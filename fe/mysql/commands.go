@@ -25,25 +25,16 @@ func (c *conn) commandFieldList(ctx context.Context, body []byte) error {
 	if err != nil {
 		return c.writeError(err)
 	}
-	for i := range cols {
-		c.w.begin()
-		c.w.out = appendColumn(c.w.out, &cols[i], true)
-		if err := c.w.end(); err != nil {
-			return err
-		}
+	if err := c.w.writeColumns(cols, true); err != nil {
+		return err
 	}
-	c.rw.reset(false, false)
-	c.rw.state = resultRows
-	return c.rw.End(0)
+	return c.writeEnd(0, c.status(false))
 }
 
 // commandStatistics answers COM_STATISTICS with a text and nothing around it.
 func (c *conn) commandStatistics() error {
 	s := c.server
-	c.w.begin()
-	c.w.out = fmt.Appendf(c.w.out, "Uptime: %d  Threads: %d  Questions: %d",
-		int(time.Since(s.started).Seconds()), s.Connections(), s.Commands())
-	return c.w.end()
+	return c.w.write(fmt.Appendf(nil, "Uptime: %d  Threads: %d  Questions: %d", int(time.Since(s.started).Seconds()), s.Connections(), s.Commands())...)
 }
 
 // commandKill answers COM_PROCESS_KILL. The session decides who may, so it
@@ -70,9 +61,7 @@ func (c *conn) commandSetOption(body []byte) error {
 	default:
 		c.caps &^= proto.CLIENT_MULTI_STATEMENTS
 	}
-	c.rw.reset(false, false)
-	c.rw.state = resultRows
-	return c.rw.End(0)
+	return c.writeEnd(0, c.status(false))
 }
 
 // commandChangeUser answers COM_CHANGE_USER: login again, then a session as
@@ -83,23 +72,7 @@ func (c *conn) commandChangeUser(ctx context.Context, body []byte) (quit bool, e
 	if !ok {
 		return true, c.finalError(errHandshake)
 	}
-	if err := c.authenticate(ctx, r, true); err != nil {
-		return true, c.finalError(err)
-	}
-	if err := c.server.seat(ctx, c, r.user, false); err != nil {
-		return true, c.finalError(err)
-	}
-	c.closeStatements()
-	if c.server.BudgetOf(r.user) == c.w.budget {
-		err = c.session.Reset(ctx)
-	} else {
-		err = c.connect(ctx, r.user)
-	}
-	if err != nil {
-		return true, c.finalError(err)
-	}
-	c.loggedIn(r)
-	if err := c.session.SetUser(ctx, r.user, r.db); err != nil {
+	if err := c.logIn(ctx, r, true); err != nil {
 		return true, c.finalError(err)
 	}
 	return false, c.writeOK()

@@ -111,17 +111,12 @@ func (c *conn) status(more bool) uint16 {
 	return f
 }
 
-func (c *conn) writeOK() error {
-	appendOK(c, 0x00, result.OK{}, c.status(false))
-	return c.w.end()
-}
+func (c *conn) writeOK() error { return c.sendOK(0x00, result.OK{}, c.status(false)) }
 
 // writeEOF writes an EOF packet of the old form.
 func (c *conn) writeEOF(warnings uint64, status uint16) error {
 	warn := uint16(min(warnings, 1<<16-1))
-	c.w.begin()
-	c.w.out = append(c.w.out, 0xfe, byte(warn), byte(warn>>8), byte(status), byte(status>>8))
-	return c.w.end()
+	return c.w.write(0xfe, byte(warn), byte(warn>>8), byte(status), byte(status>>8))
 }
 
 // writeError writes an ERR packet.

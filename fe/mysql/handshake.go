@@ -1,6 +1,7 @@
 package mysql
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/binary"
@@ -43,10 +44,7 @@ func (c *conn) greet() error {
 	b = append(b, make([]byte, 10)...)
 	b = append(append(b, c.salt[8:]...), 0)
 	c.w.out = append(append(b, c.server.opt.AuthPlugin...), 0)
-	if err := c.w.end(); err != nil {
-		return err
-	}
-	return c.w.flush()
+	return cmp.Or(c.w.end(), c.w.flush())
 }
 
 // newSalt fills the salt with printable characters: zero would end it.
@@ -81,24 +79,31 @@ func (c *conn) handshake(ctx context.Context) (err error) {
 		return c.finalError(err)
 	}
 	c.caps, c.charset, c.attrs = r.caps&c.serverCaps(), r.charset, r.attrs
-	if err := c.authenticate(ctx, r, false); err != nil {
+	if err := c.logIn(ctx, r, false); err != nil {
 		return c.finalError(err)
 	}
-	if err := c.server.seat(ctx, c, r.user, false); err != nil {
-		return c.finalError(err)
-	}
-	if err := c.connect(ctx, r.user); err != nil {
-		return c.finalError(err)
-	}
-	c.loggedIn(r)
-	if err := c.session.SetUser(ctx, r.user, r.db); err != nil {
-		return c.finalError(err)
-	}
-	appendOK(c, 0x00, result.OK{Info: r.certificateProof}, c.status(false))
-	if err := c.w.end(); err != nil {
+	return cmp.Or(c.sendOK(0x00, result.OK{Info: r.certificateProof}, c.status(false)), c.w.flush())
+}
+
+// logIn gives a client that proves who it is a place, and a session as new. again says that it has logged in before.
+func (c *conn) logIn(ctx context.Context, r *login, again bool) (err error) {
+	if err := c.authenticate(ctx, r, again); err != nil {
 		return err
 	}
-	return c.w.flush()
+	if err := c.server.seat(ctx, c, r.user, false); err != nil {
+		return err
+	}
+	c.closeStatements()
+	if again && c.server.BudgetOf(r.user) == c.w.budget {
+		err = c.session.Reset(ctx)
+	} else {
+		err = c.connect(ctx, r.user)
+	}
+	if err != nil {
+		return err
+	}
+	c.loggedIn(r)
+	return c.session.SetUser(ctx, r.user, r.db)
 }
 
 // connect gives the connection a session that takes its memory from a user's budget, and ends the one that it had.
@@ -152,8 +157,8 @@ func (c *conn) readLogin(ctx context.Context) (*login, error) {
 			return nil, err
 		}
 	}
-	if !c.tls && c.server.opt.RequireTLS != nil && c.server.opt.RequireTLS() {
-		return nil, errOnlyTLS
+	if err := c.server.CheckTransport(c.tls); err != nil {
+		return nil, err
 	}
 	r, ok := parseLogin(p)
 	if !ok {

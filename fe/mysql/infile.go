@@ -30,9 +30,7 @@ func (w *ResultWriter) LocalFile(ctx context.Context, name string, read func(io.
 	case !c.has(proto.CLIENT_LOCAL_FILES):
 		return ErrNoLocalFiles
 	}
-	c.w.begin()
-	c.w.out = append(append(c.w.out, 0xfb), name...)
-	if err := cmp.Or(c.w.end(), c.w.flush()); err != nil {
+	if err := cmp.Or(c.w.write([]byte("\xfb"+name)...), c.w.flush()); err != nil {
 		return err
 	}
 	// The present buffer holds this statement and those after it.

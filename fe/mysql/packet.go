@@ -229,6 +229,13 @@ func (w *wire) end() error {
 	return w.werr
 }
 
+// write adds a whole packet.
+func (w *wire) write(payload ...byte) error {
+	w.begin()
+	w.out = append(w.out, payload...)
+	return w.end()
+}
+
 // endBig splits a long payload: each header is put over the four bytes before
 // its part, which were written with the part before.
 func (w *wire) endBig(n int) error {

@@ -1,6 +1,7 @@
 package mysql
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -28,29 +29,17 @@ type ProcessInfo struct {
 	Info string
 }
 
-// commandName is how SHOW PROCESSLIST calls a command.
-func commandName(cmd byte) string {
-	switch cmd {
-	case proto.COM_SLEEP:
-		return "Sleep"
-	case proto.COM_QUERY:
-		return "Query"
-	case proto.COM_STMT_PREPARE:
-		return "Prepare"
-	case proto.COM_STMT_EXECUTE:
-		return "Execute"
-	case proto.COM_CONNECT:
-		return "Connect"
-	case proto.COM_INIT_DB:
-		return "Init DB"
-	case proto.COM_FIELD_LIST:
-		return "Field List"
-	case proto.COM_PING:
-		return "Ping"
-	case proto.COM_CHANGE_USER:
-		return "Change user"
-	}
-	return "Other"
+// commandNames are how SHOW PROCESSLIST calls commands. All others are "Other".
+var commandNames = map[byte]string{
+	proto.COM_SLEEP:        "Sleep",
+	proto.COM_QUERY:        "Query",
+	proto.COM_STMT_PREPARE: "Prepare",
+	proto.COM_STMT_EXECUTE: "Execute",
+	proto.COM_CONNECT:      "Connect",
+	proto.COM_INIT_DB:      "Init DB",
+	proto.COM_FIELD_LIST:   "Field List",
+	proto.COM_PING:         "Ping",
+	proto.COM_CHANGE_USER:  "Change user",
 }
 
 // enter notes the begin of a command and returns its context.
@@ -111,9 +100,7 @@ func (c *conn) leave() {
 	c.mu.Lock()
 	c.running = false
 	c.doing, c.since, c.infoLen = proto.COM_SLEEP, c.active, 0
-	if c.db != db {
-		c.db = db
-	}
+	c.db = db
 	c.mu.Unlock()
 }
 
@@ -122,10 +109,10 @@ func (c *conn) process() ProcessInfo {
 	defer c.mu.Unlock()
 	p := ProcessInfo{
 		ID: c.id, User: c.shownUser, Host: c.remote, DB: c.db,
-		Command: commandName(c.doing), Since: c.since, Info: string(withoutSecrets(c.info[:c.infoLen], c.infoNoBackslash)),
+		Command: cmp.Or(commandNames[c.doing], "Other"), Since: c.since, Info: string(withoutSecrets(c.info[:c.infoLen], c.infoNoBackslash)),
 	}
 	if !c.running && len(c.beside) > 0 {
-		p.Command, p.Since, p.Info = commandName(proto.COM_QUERY), c.beside[0].since, c.beside[0].info
+		p.Command, p.Since, p.Info = commandNames[proto.COM_QUERY], c.beside[0].since, c.beside[0].info
 	}
 	return p
 }

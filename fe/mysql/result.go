@@ -55,8 +55,7 @@ func (w *ResultWriter) OK(ok result.OK) error {
 	if err := w.step(resultNone, resultDone); err != nil {
 		return err
 	}
-	appendOK(w.c, 0x00, ok, w.c.status(w.more))
-	return w.c.w.end()
+	return w.c.sendOK(0x00, ok, w.c.status(w.more))
 }
 
 // Columns starts a result set. cols is copied.
@@ -71,17 +70,18 @@ func (w *ResultWriter) Columns(cols []result.Column) error {
 	if err := out.end(); err != nil {
 		return err
 	}
-	for i := range w.cols {
-		out.begin()
-		out.out = appendColumn(out.out, &w.cols[i], false)
-		if err := out.end(); err != nil {
-			return err
-		}
+	if err := out.writeColumns(w.cols, false); err != nil {
+		return err
 	}
-	if w.c.has(proto.CLIENT_DEPRECATE_EOF) {
+	return w.c.endDefinitions(w.more)
+}
+
+// endDefinitions writes what follows the definitions of columns or parameters.
+func (c *conn) endDefinitions(more bool) error {
+	if c.has(proto.CLIENT_DEPRECATE_EOF) {
 		return nil
 	}
-	return w.c.writeEOF(0, w.c.status(w.more))
+	return c.writeEOF(0, c.status(more))
 }
 
 // Block writes every row of b, whose columns have the types told to Columns.
@@ -122,8 +122,7 @@ func (w *ResultWriter) End(warnings uint64) error {
 // writeEnd writes what follows rows.
 func (c *conn) writeEnd(warnings uint64, status uint16) error {
 	if c.has(proto.CLIENT_DEPRECATE_EOF) {
-		appendOK(c, 0xfe, result.OK{Warnings: warnings}, status)
-		return c.w.end()
+		return c.sendOK(0xfe, result.OK{Warnings: warnings}, status)
 	}
 	return c.writeEOF(warnings, status)
 }
@@ -151,11 +150,11 @@ func (w *ResultWriter) misuse(what string) error {
 	return fmt.Errorf("result writer: %s out of order or with a wrong number of columns", what)
 }
 
-// appendOK starts a packet with an OK payload, or with the EOF that has its
+// sendOK writes a packet with an OK payload, or with the EOF that has its
 // form (header 0xfe). The info is length-encoded whether the client tracks the
 // session or not: documents tell of a bare text in the latter case, but the C
 // library, hence most clients, reads a length first.
-func appendOK(c *conn, header byte, ok result.OK, status uint16) {
+func (c *conn) sendOK(header byte, ok result.OK, status uint16) error {
 	c.w.begin()
 	b := append(c.w.out, header)
 	b = appendLenInt(b, ok.Affected)
@@ -166,4 +165,5 @@ func appendOK(c *conn, header byte, ok result.OK, status uint16) {
 		b = appendLenString(b, ok.Info)
 	}
 	c.w.out = b
+	return c.w.end()
 }

@@ -103,14 +103,9 @@ func New(h Handler, opt Options) *Server {
 		opt.Version = func() string { return "5.7.99" }
 	}
 	opt.AuthPlugin = cmp.Or(opt.AuthPlugin, proto.AUTH_NATIVE_PASSWORD)
-	for _, d := range []struct {
-		at  *time.Duration
-		def time.Duration
-	}{{&opt.HandshakeTimeout, 10 * time.Second}, {&opt.ReadTimeout, time.Minute}, {&opt.WriteTimeout, time.Minute}} {
-		if *d.at == 0 {
-			*d.at = d.def
-		}
-	}
+	opt.HandshakeTimeout = cmp.Or(opt.HandshakeTimeout, 10*time.Second)
+	opt.ReadTimeout = cmp.Or(opt.ReadTimeout, time.Minute)
+	opt.WriteTimeout = cmp.Or(opt.WriteTimeout, time.Minute)
 	s := &Server{
 		opt: opt, handler: h, started: time.Now(),
 		conns: make(map[uint32]*conn), placesOf: make(map[string]places), listeners: make(map[net.Listener]struct{}),

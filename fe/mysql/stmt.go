@@ -111,29 +111,19 @@ func (c *conn) writePrepareOK(id uint32, params int, cols []result.Column) error
 		return err
 	}
 	for range params {
-		w.begin()
-		w.out = appendParameter(w.out)
-		if err := w.end(); err != nil {
+		if err := w.write(parameterDefinition...); err != nil {
 			return err
 		}
 	}
-	eof := !c.has(proto.CLIENT_DEPRECATE_EOF)
-	if params > 0 && eof {
-		if err := c.writeEOF(0, c.status(false)); err != nil {
+	if params > 0 {
+		if err := c.endDefinitions(false); err != nil {
 			return err
 		}
 	}
-	for i := range cols {
-		w.begin()
-		w.out = appendColumn(w.out, &cols[i], false)
-		if err := w.end(); err != nil {
-			return err
-		}
+	if err := w.writeColumns(cols, false); err != nil || len(cols) == 0 {
+		return err
 	}
-	if len(cols) > 0 && eof {
-		return c.writeEOF(0, c.status(false))
-	}
-	return nil
+	return c.endDefinitions(false)
 }
 
 func (c *conn) statement(id uint32) (*prepared, error) {
@@ -318,14 +308,14 @@ func (c *conn) commandStmtReset(payload []byte) error {
 // commandStmtClose takes COM_STMT_CLOSE, which has no answer.
 func (c *conn) commandStmtClose(payload []byte) {
 	cur := cursor{b: payload}
-	id := cur.uint32()
-	if p := c.stmts[id]; p != nil {
-		delete(c.stmts, id)
-		c.closeStatement(p)
+	if id := cur.uint32(); c.stmts[id] != nil {
+		c.closeStatement(id)
 	}
 }
 
-func (c *conn) closeStatement(p *prepared) {
+func (c *conn) closeStatement(id uint32) {
+	p := c.stmts[id]
+	delete(c.stmts, id)
 	p.clearLong(c)
 	p.closeCursor(c)
 	p.Close()
@@ -335,8 +325,7 @@ func (c *conn) closeStatement(p *prepared) {
 }
 
 func (c *conn) closeStatements() {
-	for id, p := range c.stmts {
-		delete(c.stmts, id)
-		c.closeStatement(p)
+	for id := range c.stmts {
+		c.closeStatement(id)
 	}
 }

@@ -1,7 +1,9 @@
 package mysql
 
 import (
+	"bytes"
 	"encoding/binary"
+	"slices"
 )
 
 // appendLenInt appends a length-encoded integer.
@@ -96,23 +98,15 @@ func (c *cursor) lenBytes() []byte {
 
 // zstring takes a string that a zero byte ends.
 func (c *cursor) zstring() string {
-	for i, x := range c.b {
-		if x == 0 {
-			s := string(c.b[:i])
-			c.b = c.b[i+1:]
-			return s
-		}
+	if !slices.Contains(c.b, 0) {
+		c.bad, c.b = true, nil
 	}
-	c.bad, c.b = true, nil
-	return ""
+	return c.lastString()
 }
 
 // lastString takes a string that a zero byte or the packet's end ends.
 func (c *cursor) lastString() string {
-	for _, x := range c.b {
-		if x == 0 {
-			return c.zstring()
-		}
-	}
-	return string(c.bytes(len(c.b)))
+	text, rest, _ := bytes.Cut(c.b, []byte{0})
+	c.b = rest
+	return string(text)
 }
