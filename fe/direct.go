@@ -9,6 +9,7 @@ import (
 
 	"dorisgo/direct"
 	"dorisgo/doriserr"
+	"dorisgo/fe/dispatch"
 	"dorisgo/internal/buffer"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -27,9 +28,8 @@ func (s server) EnsureTable(ctx context.Context, r *fepb.EnsureTableRequest) (*f
 
 // Direct is what the node does for direct writes: it checks the login, and passes the body on.
 func (n *Node) Direct() *direct.Node {
-	databases := func(user string) (names []string) {
-		n.Raft.View(func(st *meta.State) { names = priv.Of(st, user).Seen(st.Databases()) })
-		return names
+	databases := func(user string) []string {
+		return meta.Read(n.Raft, func(st *meta.State) []string { return priv.Of(st, user).Seen(st.Databases()) })
 	}
 	return &direct.Node{Host: n.cfg.Host, Audit: n.audit, Refusals: n.refusals, Ready: n.readiness.ready, Databases: databases, Write: n.passDirect, LogIn: func(ctx context.Context, user, password string) error {
 		_, err := n.logIn(ctx, user, password)
@@ -190,7 +190,7 @@ func sendDirect(stream bepb.Backend_DirectWriteClient, h *bepb.DirectHead, body 
 	}
 	for r := (&bepb.DirectWriteRequest{Head: h}); ; r = (&bepb.DirectWriteRequest{}) {
 		piece := make([]byte, size) // gRPC may keep a message
-		n, err := fill(piece, body)
+		n, err := dispatch.Fill(piece, body)
 		r.Data, r.End = piece[:n], errors.Is(err, io.EOF)
 		if err != nil && !r.End {
 			return err
@@ -203,14 +203,4 @@ func sendDirect(stream bepb.Backend_DirectWriteClient, h *bepb.DirectHead, body 
 			return err
 		}
 	}
-}
-
-// fill is io.ReadFull, which would confuse a short body with a cut one.
-func fill(piece []byte, body io.Reader) (n int, err error) {
-	for n < len(piece) && err == nil {
-		var more int
-		more, err = body.Read(piece[n:])
-		n += more
-	}
-	return n, err
 }

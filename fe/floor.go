@@ -3,15 +3,14 @@ package fe
 import (
 	"context"
 	"fmt"
-	"net"
 	"slices"
-	"strconv"
-	"sync"
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/cluster"
 	"dorisgo/fe/member"
 	"dorisgo/internal/migrate"
+	"dorisgo/internal/parallel"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -82,18 +81,12 @@ func (n *Node) approachFloor(ctx context.Context, members *member.Members) error
 func (n *Node) runningBackends(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, floorProbe)
 	defer cancel()
-	var all []*meta.Backend
-	n.Raft.View(func(st *meta.State) { all = st.Backends() })
-	names := make([]string, len(all))
-	var probes sync.WaitGroup
-	for i, b := range all {
-		probes.Go(func() {
-			if n.Backends.Answers(ctx, b) {
-				names[i] = "backend " + net.JoinHostPort(b.Host, strconv.Itoa(b.HeartbeatPort))
-			}
-		})
-	}
-	probes.Wait()
+	names := parallel.Map(meta.Read(n.Raft, (*meta.State).Backends), func(b *meta.Backend) string {
+		if !n.Backends.Answers(ctx, b) {
+			return ""
+		}
+		return "backend " + cluster.HostPort(b.Host, b.HeartbeatPort)
+	})
 	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
 }
 

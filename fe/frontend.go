@@ -24,8 +24,6 @@ import (
 // frontend is what HTTP needs of the node.
 type frontend struct{ n *Node }
 
-var _ fehttp.Frontend = frontend{}
-
 // HTTPFrontend is the node as the HTTP interface sees it.
 func (n *Node) HTTPFrontend() fehttp.Frontend { return frontend{n} }
 
@@ -159,8 +157,7 @@ const redirectTime = 3 * time.Second
 // Redirect implements fehttp.Frontend. Followers take turns, this one included.
 func (f frontend) Redirect(ctx context.Context, r *fepb.RedirectRequest) (*fepb.RedirectReply, bool) {
 	leader := f.n.Raft.Leader()
-	var followers []*meta.Frontend
-	f.n.Raft.View(func(st *meta.State) { followers = st.Frontends() })
+	followers := meta.Read(f.n.Raft, (*meta.State).Frontends)
 	members := f.n.members.Load()
 	followers = slices.DeleteFunc(followers, func(x *meta.Frontend) bool {
 		seen, alive := members.Seen(x.ID)
@@ -184,10 +181,7 @@ func (f frontend) Redirect(ctx context.Context, r *fepb.RedirectRequest) (*fepb.
 
 // taggedEndpoint is an address that an operator gave a BE, empty without one.
 func taggedEndpoint(b *meta.Backend, key string) fehttp.Endpoint {
-	host, port, err := net.SplitHostPort(b.Tag(key))
-	if err != nil {
-		return fehttp.Endpoint{}
-	}
+	host, port, _ := net.SplitHostPort(b.Tag(key)) // after an error, port is empty
 	n, err := strconv.Atoi(port)
 	if err != nil {
 		return fehttp.Endpoint{}
@@ -302,24 +296,19 @@ func (f frontend) Health(context.Context) (h fehttp.Health, err error) {
 }
 
 // Bootstrap implements fehttp.Frontend.
-func (f frontend) Bootstrap(context.Context) (fehttp.Bootstrap, error) {
-	b := fehttp.Bootstrap{
+func (f frontend) Bootstrap() fehttp.Bootstrap {
+	return fehttp.Bootstrap{
 		Accepts: f.n.cfg.Pool.Self().Accepts, Ready: f.n.readiness.open() == nil, ReplayedJournalID: f.n.Raft.AppliedIndex(), QueryPort: tcp.Port(f.n.cfg.MySQL), RPCPort: f.n.cfg.RPCPort, Version: f.n.cfg.Version,
-		FlightPort: tcp.Port(f.n.cfg.Flight),
+		FlightPort: tcp.Port(f.n.cfg.Flight), ClusterID: meta.Read(f.n.Raft, (*meta.State).ClusterID),
 	}
-	f.n.Raft.View(func(st *meta.State) { b.ClusterID = st.ClusterID() })
-	return b, nil
 }
 
 // Backends implements fehttp.Frontend. Connectors load into those that are alive, so a broken one is not.
-func (f frontend) Backends(context.Context) ([]fehttp.BackendInfo, error) {
-	var out []fehttp.BackendInfo
-	f.n.Raft.View(func(st *meta.State) {
-		for _, b := range st.Backends() {
-			out = append(out, fehttp.BackendInfo{Host: b.Host, HTTPPort: b.HTTPPort, Alive: f.n.router.Health().MayRunJob(b)})
-		}
-	})
-	return out, nil
+func (f frontend) Backends() (all []fehttp.BackendInfo) {
+	for _, b := range meta.Read(f.n.Raft, (*meta.State).Backends) {
+		all = append(all, fehttp.BackendInfo{Host: b.Host, HTTPPort: b.HTTPPort, Alive: f.n.router.Health().MayRunJob(b)})
+	}
+	return all
 }
 
 // SetConfig implements fehttp.Frontend.

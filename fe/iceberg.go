@@ -31,15 +31,14 @@ func (n *Node) startIceberg(closed string, access func(*http.Request, s3serve.Gr
 			return n.readiness.open()
 		},
 	})
-	n.s3.Offer(n.iceberg)
+	n.s3.own.store.Store(n.iceberg)
 	n.wg.Go(func() { n.iceberg.Run(n.ctx) })
 	return n.iceberg
 }
 
 // askOthers returns the first success with which another live frontend answers a request, or nil.
 func (n *Node) askOthers(r *http.Request, body []byte) *fepb.RedirectReply {
-	var all []*meta.Frontend
-	n.Raft.View(func(st *meta.State) { all = st.Frontends() })
+	all := meta.Read(n.Raft, (*meta.State).Frontends)
 	q := fehttp.Delegated(r)
 	q.Body = body
 	// Just after a start or a join, a healthy frontend may not have been heard from. It is asked last.

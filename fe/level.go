@@ -53,7 +53,4 @@ func (l *levels) Lead(ctx context.Context, _ uint64) {
 }
 
 // FeatureLevel is the cluster's, as far as this frontend knows.
-func (n *Node) FeatureLevel() (level uint32) {
-	n.Raft.View(func(st *meta.State) { level = st.FeatureLevel() })
-	return level
-}
+func (n *Node) FeatureLevel() uint32 { return n.catalog.FeatureLevel() }

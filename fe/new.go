@@ -195,10 +195,7 @@ func newHTTP(c *conf.FE, authority *trust.Authority, log *slog.Logger) func(*Nod
 	return func(n *Node) (http.Handler, error) {
 		o := fehttp.Options{
 			Frontend: n.HTTPFrontend(), Sessions: n.MySQL, Host: n.cfg.Host, HTTPSPort: tcp.Port(n.cfg.HTTPS),
-			Authority: authority.PEM, DialBackend: forward.Dialer(n.cfg.Pool, func() (all []*meta.Backend) {
-				n.Raft.View(func(st *meta.State) { all = st.Backends() })
-				return all
-			}),
+			Authority: authority.PEM, DialBackend: forward.Dialer(n.cfg.Pool, func() []*meta.Backend { return meta.Read(n.Raft, (*meta.State).Backends) }),
 			Direct: n.Direct(), PromQL: n.PromQL().Serve, Audit: n.audit, Metrics: n.Metrics(true), NamelessMetrics: n.Metrics(false), Profiles: profiles.Handler(c.Profiles.Get()), Logger: log,
 		}
 		// Where every MySQL client needs a certificate, SQL on this port would be a way around it.

@@ -271,9 +271,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	}
 	n.migrateViews(ctx)
 	n.wg.Go(n.applyRootPassword)
-	var isNew bool
-	n.Raft.View(func(st *meta.State) { isNew = len(st.Backends()) == 0 })
-	if isNew {
+	if isNew := len(meta.Read(n.Raft, (*meta.State).Backends)) == 0; isNew {
 		n.AwaitRootPassword(ctx)
 	}
 	n.compareConfig()
@@ -459,9 +457,7 @@ func (c checks) Last(tabletID int64) (at time.Time, version int64, ok bool) {
 // compareConfig says which keys this node's configuration sets to no effect: a new leader must
 // not bring back what ADMIN SET has changed.
 func (n *Node) compareConfig() {
-	var now map[string]string
-	n.Raft.View(func(st *meta.State) { now = st.Config() })
-	if keys := differing(n.cfg.ClusterConfig, now); len(keys) > 0 {
+	if keys := differing(n.cfg.ClusterConfig, meta.Read(n.Raft, (*meta.State).Config)); len(keys) > 0 {
 		n.log.Warn("fe.conf differs from the settings of the cluster, which count: change them with ADMIN SET FRONTEND CONFIG", "keys", keys)
 	}
 }
@@ -481,7 +477,7 @@ func differing(own, cluster map[string]string) (keys []string) {
 // is there and that this FE has caught up with it.
 func (n *Node) register(ctx context.Context) error {
 	err := n.changer.register(ctx)
-	if doriserr.Is(err, doriserr.NotAdmitted) && n.known() {
+	if doriserr.Is(err, doriserr.NotAdmitted) && n.registered() != nil {
 		// The disk is full: queries continue, and an exit would make no room.
 		n.log.Warn("this frontend serves as it was last registered", "err", err)
 		return nil
@@ -496,13 +492,11 @@ func (n *Node) register(ctx context.Context) error {
 }
 
 // number is this FE's in connection ids.
-func (n *Node) number() (number uint8) {
-	n.Raft.View(func(st *meta.State) {
-		if f := st.Frontend(n.Raft.ID()); f != nil {
-			number = f.Number
-		}
-	})
-	return number
+func (n *Node) number() uint8 {
+	if f := n.registered(); f != nil {
+		return f.Number
+	}
+	return 0
 }
 
 // registration is how this FE makes itself known.
@@ -529,10 +523,9 @@ func (n *Node) join(ctx context.Context) error {
 	}
 }
 
-// known reports whether the cluster has heard of this FE.
-func (n *Node) known() (ok bool) {
-	n.Raft.View(func(st *meta.State) { ok = st.Frontend(n.Raft.ID()) != nil })
-	return ok
+// registered is this FE as the cluster knows it, or nil if the cluster has not heard of it.
+func (n *Node) registered() *meta.Frontend {
+	return meta.Read(n.Raft, func(st *meta.State) *meta.Frontend { return st.Frontend(n.Raft.ID()) })
 }
 
 // serveHTTP answers probes from the start on; everybody else waits for openHTTP.

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	fehttp "dorisgo/fe/http"
+	feiceberg "dorisgo/fe/iceberg"
 	"dorisgo/internal/s3serve"
 	"dorisgo/meta"
 	"dorisgo/raftfsm"
@@ -25,9 +26,6 @@ func newObjects(n *Node) *objects {
 	s3serve.Offer(n.grpc, &o.own)
 	return o
 }
-
-// Offer names the store of this frontend's own objects.
-func (o *objects) Offer(own s3serve.Store) { o.own.store.Store(&own) }
 
 // Open implements s3serve.Store. A path names a node by its id, and only the catalog says where that is.
 func (o *objects) Open(ctx context.Context, p s3serve.Path) (s3serve.Object, error) {
@@ -62,7 +60,9 @@ func (o *objects) owner(p s3serve.Path) (be *meta.Backend, fe *meta.Frontend) {
 }
 
 // ownObjects is empty until there is a store: other frontends may ask before the HTTP port opens.
-type ownObjects struct{ store atomic.Pointer[s3serve.Store] }
+type ownObjects struct {
+	store atomic.Pointer[feiceberg.Catalog]
+}
 
 // Open implements s3serve.Store.
 func (o *ownObjects) Open(ctx context.Context, p s3serve.Path) (s3serve.Object, error) {
@@ -70,7 +70,7 @@ func (o *ownObjects) Open(ctx context.Context, p s3serve.Path) (s3serve.Object, 
 	if store == nil {
 		return nil, fs.ErrNotExist
 	}
-	return (*store).Open(ctx, p)
+	return store.Open(ctx, p)
 }
 
 // keyCatalog is the metadata as S3 keys are checked against it.

@@ -10,6 +10,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/cluster"
 	"dorisgo/fe/mysql"
+	"dorisgo/internal/parallel"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 )
@@ -107,15 +108,9 @@ func (o *outage) Refuse(ctx context.Context, why error) client.Refusal {
 			}
 		}
 	})
-	r.Backends = make([]client.Node, len(backends))
-	var calls sync.WaitGroup
-	for i, b := range backends {
-		calls.Go(func() {
-			alive := o.reaches(ctx, b)
-			r.Backends[i] = client.Node{ID: b.ID, Address: cluster.HostPort(b.Host, b.HeartbeatPort), Alive: alive, Version: b.Version, Zone: b.Site.Zone}
-		})
-	}
-	calls.Wait()
+	r.Backends = parallel.Map(backends, func(b *meta.Backend) client.Node {
+		return client.Node{ID: b.ID, Address: cluster.HostPort(b.Host, b.HeartbeatPort), Alive: o.reaches(ctx, b), Version: b.Version, Zone: b.Site.Zone}
+	})
 	return r
 }
 

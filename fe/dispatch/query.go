@@ -251,7 +251,7 @@ func (d *Dispatcher) RowCount(ctx context.Context, db, table string) (int64, err
 			return 0, err
 		}
 	}
-	tr, err := translate.Select("SELECT count(*) FROM t", &translate.Env{Catalog: oneTableCatalog{t}, DB: db, Shortcuts: true})
+	tr, err := translate.Select("SELECT count(*) FROM t", &translate.Env{Catalog: translate.Tables{"t": t}, DB: db, Shortcuts: true})
 	if err != nil {
 		return 0, err
 	}
@@ -267,9 +267,3 @@ func (d *Dispatcher) RowCount(ctx context.Context, db, table string) (int64, err
 	}
 	return count, err
 }
-
-// oneTableCatalog is a catalog of one table, whose name does not matter.
-type oneTableCatalog struct{ t *meta.Table }
-
-// Table implements translate.Catalog.
-func (o oneTableCatalog) Table(string, string) (*meta.Table, bool) { return o.t, true }

@@ -85,12 +85,7 @@ const filePiece = 256 << 10
 func sendFile(stream bepb.Backend_LoadDataClient, file io.Reader) error {
 	for {
 		piece := make([]byte, filePiece) // gRPC may keep a message
-		n, err := 0, error(nil)
-		for n < len(piece) && err == nil { // io.ReadFull would confuse a short file with a cut one
-			var more int
-			more, err = file.Read(piece[n:])
-			n += more
-		}
+		n, err := Fill(piece, file)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return err
 		}
@@ -104,6 +99,16 @@ func sendFile(stream bepb.Backend_LoadDataClient, file io.Reader) error {
 			return nil
 		}
 	}
+}
+
+// Fill is io.ReadFull, which would confuse a short body with a cut one.
+func Fill(piece []byte, body io.Reader) (n int, err error) {
+	for n < len(piece) && err == nil {
+		var more int
+		more, err = body.Read(piece[n:])
+		n += more
+	}
+	return n, err
 }
 
 // incompleteLoad words a failure before the end of the body, which leaves no doubt.

@@ -64,10 +64,10 @@ type Frontend interface {
 	Health(ctx context.Context) (Health, error)
 
 	// Bootstrap is this FE's identity, for other FEs and probes.
-	Bootstrap(ctx context.Context) (Bootstrap, error)
+	Bootstrap() Bootstrap
 
 	// Backends are the BEs known to the catalog.
-	Backends(ctx context.Context) ([]BackendInfo, error)
+	Backends() []BackendInfo
 
 	// SetConfig changes mutable FE keys.
 	SetConfig(ctx context.Context, key, value string, persist bool) error
@@ -129,7 +129,10 @@ type WalSize struct {
 }
 
 // Health are the counts of /api/health.
-type Health struct{ Total, Online int }
+type Health struct {
+	Total  int `json:"total_backend_num"`
+	Online int `json:"online_backend_num"`
+}
 
 // Bootstrap is an FE's identity.
 type Bootstrap struct {
@@ -147,9 +150,9 @@ type Bootstrap struct {
 
 // BackendInfo is a BE in /api/backends.
 type BackendInfo struct {
-	Host     string
-	HTTPPort int
-	Alive    bool
+	Host     string `json:"ip"`
+	HTTPPort int    `json:"http_port"`
+	Alive    bool   `json:"is_alive"`
 }
 
 // TableSchema is the reply of _schema.

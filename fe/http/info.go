@@ -60,11 +60,7 @@ func (s *Server) loadState(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	state, err := s.o.Frontend.LoadState(r.Context(), r.PathValue("db"), label)
-	if err != nil {
-		fail(w, err)
-		return
-	}
-	ok(w, state)
+	respond(w, state, err)
 }
 
 func (s *Server) health(w http.ResponseWriter, r *http.Request) {
@@ -73,19 +69,12 @@ func (s *Server) health(w http.ResponseWriter, r *http.Request) {
 		answer(w, http.StatusServiceUnavailable, codeUnavailable, err.Error())
 		return
 	}
-	ok(w, struct {
-		Total  int `json:"total_backend_num"`
-		Online int `json:"online_backend_num"`
-	}{h.Total, h.Online})
+	ok(w, h)
 }
 
 // bootstrap tells who this FE is to those who know the cluster's id and token.
 func (s *Server) bootstrap(w http.ResponseWriter, r *http.Request) {
-	b, err := s.o.Frontend.Bootstrap(r.Context())
-	if err != nil {
-		fail(w, err)
-		return
-	}
+	b := s.o.Frontend.Bootstrap()
 	if !b.Ready {
 		writeJSON(w, http.StatusOK, common{Msg: "not ready", Code: codeError})
 		return
@@ -118,21 +107,11 @@ func (s *Server) bootstrap(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) backends(w http.ResponseWriter, r *http.Request) {
-	all, err := s.o.Frontend.Backends(r.Context())
-	if err != nil {
-		fail(w, err)
-		return
-	}
-	type backend struct {
-		IP    string `json:"ip"`
-		Port  int    `json:"http_port"`
-		Alive bool   `json:"is_alive"`
-	}
 	alive := r.URL.Query().Get("is_alive") == "true"
-	list := []backend{}
-	for _, b := range all {
+	list := []BackendInfo{}
+	for _, b := range s.o.Frontend.Backends() {
 		if b.Alive || !alive {
-			list = append(list, backend{b.Host, b.HTTPPort, b.Alive})
+			list = append(list, b)
 		}
 	}
 	ok(w, map[string]any{"backends": list})
@@ -262,12 +241,5 @@ func (s *Server) schema(w http.ResponseWriter, r *http.Request) {
 
 func (s *Server) count(w http.ResponseWriter, r *http.Request) {
 	n, err := s.o.Frontend.RowCount(r.Context(), r.PathValue("db"), r.PathValue("table"))
-	if err != nil {
-		fail(w, err)
-		return
-	}
-	ok(w, struct {
-		Size   int64 `json:"size"`
-		Status int   `json:"status"`
-	}{n, http.StatusOK})
+	respond(w, map[string]int64{"size": n, "status": http.StatusOK}, err)
 }

@@ -13,18 +13,10 @@ func (s *Server) loadLabel(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	advice, err := s.o.Frontend.LoadLabel(r.Context(), r.PathValue("db"), r.PathValue("table"), label)
-	if err != nil {
-		fail(w, err)
-		return
-	}
-	ok(w, advice)
+	respond(w, advice, err)
 }
 
 func (s *Server) loadedChunks(w http.ResponseWriter, r *http.Request) {
 	history, err := s.o.Frontend.LoadedChunks(r.Context(), r.PathValue("db"), r.PathValue("table"), r.URL.Query().Get("prefix"))
-	if err != nil {
-		fail(w, err)
-		return
-	}
-	ok(w, history)
+	respond(w, history, err)
 }

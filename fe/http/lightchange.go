@@ -14,11 +14,7 @@ const changeBytes = 64 << 10
 
 // lightChange tells a connector whether to pass a change of its source's schema on.
 func (s *Server) lightChange(w http.ResponseWriter, r *http.Request) {
-	if err := s.checkLightChange(w, r); err != nil {
-		fail(w, err)
-		return
-	}
-	ok(w, nil)
+	respond(w, nil, s.checkLightChange(w, r))
 }
 
 func (s *Server) checkLightChange(w http.ResponseWriter, r *http.Request) error {

@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/route"
+	"dorisgo/internal/tcp"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/sql/insert"
@@ -174,7 +175,7 @@ func forwarded(uri string, be Endpoint) string {
 // toHTTPS sends a client to the port that it should have come by.
 func (s *Server) toHTTPS(w http.ResponseWriter, r *http.Request) {
 	r = s.beginDrain(w, r)
-	redirect(w, r, "https", nil, Endpoint{hostOf(r.Host), s.o.HTTPSPort}, target(r.RequestURI))
+	redirect(w, r, "https", nil, Endpoint{tcp.Host(r.Host), s.o.HTTPSPort}, target(r.RequestURI))
 	s.drain(w, r)
 }
 

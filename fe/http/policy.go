@@ -58,7 +58,7 @@ func (s *Server) choose(r *http.Request, q RouteRequest) (address, be Endpoint, 
 	if policy == policyProxy {
 		return to.Endpoint, to.Endpoint, nil
 	}
-	return s.address(to, policy, hostOf(r.Host))
+	return s.address(to, policy, tcp.Host(r.Host))
 }
 
 func checkPolicy(policy string) error {
@@ -88,14 +88,6 @@ func (s *Server) address(to Route, policy, host string) (address, be Endpoint, e
 		be = address
 	}
 	return address, be, err
-}
-
-// hostOf is a Host header without its port and brackets.
-func hostOf(h string) string {
-	if host, _, err := net.SplitHostPort(h); err == nil {
-		return host
-	}
-	return strings.Trim(h, "[]")
 }
 
 // by is the address for a client that named the frontend host.

@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
-	"net/netip"
 	"strconv"
 	"strings"
 	"time"
@@ -15,6 +13,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
+	"dorisgo/internal/tcp"
 )
 
 const (
@@ -127,8 +126,7 @@ func (s *Server) openSession(r *http.Request, db string) (*mysql.Local, error) {
 	if userOf(r) == "" {
 		return nil, doriserr.New(doriserr.AccessDenied, "This request needs a user: the cluster token cannot run statements")
 	}
-	remote, _ := netip.ParseAddrPort(r.RemoteAddr) // package http made it
-	return s.o.Sessions.Open(r.Context(), mysql.Login{User: userOf(r), DB: db, Remote: net.TCPAddrFromAddrPort(remote)})
+	return s.o.Sessions.Open(r.Context(), mysql.Login{User: userOf(r), DB: db, Remote: tcp.Addr(r.RemoteAddr)})
 }
 
 func readQuery(session *mysql.Local, from io.Reader) (queryRequest, error) {

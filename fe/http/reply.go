@@ -50,6 +50,15 @@ func answer(w http.ResponseWriter, httpStatus, code int, data any) {
 	writeJSON(w, httpStatus, common{Msg: messages[code], Code: code, Data: data})
 }
 
+// respond answers with data, unless there is an error.
+func respond(w http.ResponseWriter, data any, err error) {
+	if err != nil {
+		fail(w, err)
+		return
+	}
+	ok(w, data)
+}
+
 // fail answers with an error; its kind chooses the code.
 func fail(w http.ResponseWriter, err error) {
 	if code, _, _ := mysql.ErrorText(err); code == mysql.CodeUserConnections { // programs expect status 200 of a full frontend

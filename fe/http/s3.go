@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"dorisgo/internal/s3serve"
+	"dorisgo/internal/tcp"
 )
 
 // iceberg answers the paths below /iceberg/, whose handler checks the logins itself.
@@ -28,7 +29,7 @@ func (s *Server) S3Access(r *http.Request, g s3serve.Grant) (s3serve.Access, err
 	}
 	scheme, endpoints := schemeOf(r)+"://", map[int64]string{}
 	if policy != policyProxy && !s3serve.TakesOneCredential(r) {
-		addresses := s.directAddresses(policy, hostOf(r.Host))
+		addresses := s.directAddresses(policy, tcp.Host(r.Host))
 		for _, id := range g.Backends {
 			if address, ok := addresses[id]; ok {
 				endpoints[id] = scheme + address.String()

@@ -141,12 +141,12 @@ func (f *fakeFrontend) Health(context.Context) (Health, error) {
 	return Health{3, 2}, nil
 }
 
-func (f *fakeFrontend) Bootstrap(context.Context) (Bootstrap, error) {
-	return Bootstrap{ClusterID: "7", Accepts: func(token string) bool { return token == "tk" }, Ready: f.ready, ReplayedJournalID: 42, QueryPort: 9030, RPCPort: 9020, Version: "v"}, nil
+func (f *fakeFrontend) Bootstrap() Bootstrap {
+	return Bootstrap{ClusterID: "7", Accepts: func(token string) bool { return token == "tk" }, Ready: f.ready, ReplayedJournalID: 42, QueryPort: 9030, RPCPort: 9020, Version: "v"}
 }
 
-func (f *fakeFrontend) Backends(context.Context) ([]BackendInfo, error) {
-	return []BackendInfo{{"h1", 8040, true}, {"h2", 8040, false}}, nil
+func (f *fakeFrontend) Backends() []BackendInfo {
+	return []BackendInfo{{"h1", 8040, true}, {"h2", 8040, false}}
 }
 
 func (f *fakeFrontend) SetConfig(_ context.Context, key, value string, _ bool) error {
