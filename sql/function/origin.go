@@ -81,15 +81,24 @@ func (t *Translator) Finished(x Value, o *Origin) Value {
 	if o == nil {
 		o = literalOrigin(x)
 	}
-	if o != nil && x.Node.Has(expr.Failures) && x.Class() != NestedClass {
-		o = o.From(o.Instant)
-		o.Partial = true // where it is NULL, the value must get to fail
-	}
-	// A partial origin is computed beside the value, and would draw other random numbers.
-	if o == nil || o.Partial && x.Node.Has(expr.Volatile) || !t.tracksOrigins() {
+	mayFail := x.Node.Has(expr.Failures) && x.Class() != NestedClass
+	// Such an origin is computed beside the value, and would draw other random numbers.
+	if o == nil || (o.Partial || mayFail) && x.Node.Has(expr.Volatile) || !t.tracksOrigins() {
 		return x.WithOrigin(nil)
 	}
+	if mayFail && !o.Partial {
+		return x.WithOrigin(o.failingWith(x))
+	}
 	return x.WithOrigin(o)
+}
+
+// failingWith is an origin that fails where its value does, since rules use it in the value's place. A partial one
+// would do that too, but rules treat it otherwise, and a write would then store other values than its SELECT shows.
+func (o *Origin) failingWith(x Value) *Origin {
+	return o.From(func() Value {
+		at := o.Instant()
+		return at.With(expr.SQL("(CASE WHEN $1 IS NOT NULL THEN $2 END)", x.Node, at.Node))
+	})
 }
 
 func literalOrigin(x Value) *Origin {

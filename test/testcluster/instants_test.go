@@ -52,6 +52,30 @@ func TestRepeatedHour(t *testing.T) {
 	localTimesInKeys(s, w)
 	localTimesInMergingKeys(s, w)
 	instantsToOtherTypes(s)
+	checkedInstants(s)
+}
+
+// A write checks that no function loses a value. That must not turn arithmetic on instants into that of local times.
+func checkedInstants(s *session) {
+	s.exec("CREATE TABLE seconds (early BIGINT, late BIGINT) DISTRIBUTED BY RANDOM BUCKETS 1")
+	s.exec("INSERT INTO seconds VALUES (" + firstHalfPast + " + 600, " + secondHalfPast + ")")
+	s.exec("CREATE TABLE written (text STRING, at TIMESTAMPTZ) DISTRIBUTED BY RANDOM BUCKETS 1")
+	for x, want := range map[string]string{
+		"addtime(from_unixtime(early), '1:00:00')":                                           "2025-10-26 02:40:00.000000",
+		"from_second(early) < from_second(late)":                                             "1",
+		"size(array_range(from_second(early), from_second(late + 600), INTERVAL 30 MINUTE))": "2",
+		"second_timestamp(element_at([from_second(late)], 1))":                               secondHalfPast,
+		"(SELECT from_second(early) FROM seconds) + INTERVAL 1 HOUR":                         "2025-10-26 02:40:00",
+		"greatest(from_second(early), from_second(late)) - INTERVAL 1 HOUR":                  "2025-10-26 02:30:00",
+	} {
+		s.want("SELECT "+x+" FROM seconds", want)
+		s.exec("TRUNCATE TABLE written")
+		s.exec("INSERT INTO written (text) SELECT " + x + " FROM seconds")
+		s.want("SELECT text /* "+x+" */ FROM written", want)
+	}
+	for _, x := range []string{"from_unixtime(-early)", "from_second(early * early)", "from_second(early * early) + INTERVAL 1 HOUR", "from_second(early) + INTERVAL early HOUR"} {
+		s.refused("INSERT INTO written (at) SELECT "+x+" FROM seconds", "a value to store")
+	}
 }
 
 // streamLoad loads into a table of database d, and returns the answer. headers are names and values in turns.
