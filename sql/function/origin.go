@@ -225,7 +225,7 @@ func Exactly(x Value) Value {
 		instant.Zone = x.Zone
 		return instant
 	}
-	return exactText(x)
+	return exactText(x, repeatedTime+" OR "+jumpTime)
 }
 
 // castFrom says that a value is a conversion of another.
@@ -236,20 +236,28 @@ func (e Value) castFrom(x Value) Value {
 	return e
 }
 
-// exactText is the text of a value, with the offset where it would otherwise be read as another instant.
-func exactText(x Value) Value {
+// Conditions on an instant $3, whose local time in the zone $2 is $1.
+const (
+	// A text of this time would be read as its first occurrence.
+	repeatedTime expr.Template = "instant_of($1, $2) <> $3"
+	// The moment of a jump also stands for the times that the clocks skip, whose texts cannot be stored.
+	jumpTime expr.Template = "instant_of($1 - INTERVAL 1 MICROSECOND, $2) = $3"
+)
+
+// exactText is the text of a value, or that of its instant with the offset where this meets a condition.
+func exactText(x Value, where expr.Template) Value {
 	o := Known(x)
 	if o == nil || x.Type.ShowsOffset() || value.IsFixed(x.Zone) || x.Class() == NestedClass {
 		return x
 	}
 	at := o.Instant()
 	at.Type.Precision, at.Zone = value.WithZone, x.Zone
-	ifSecond := func(at Value) *expr.Node {
-		return expr.SQL("CASE WHEN instant_of($1, $2) <> $3 THEN $4 END", at.Local().Node, at.zone(), at.Node, AsText(at))
+	ifMet := func(at Value) *expr.Node {
+		return expr.SQL("CASE WHEN "+where+" THEN $4 END", at.Local().Node, at.zone(), at.Node, AsText(at))
 	}
-	withOffset := ifSecond(at)
+	withOffset := ifMet(at)
 	if at.Node.Kind != expr.Column {
-		withOffset = expr.Let("__i", at.Node, ifSecond(at.With(expr.Raw("__i"))))
+		withOffset = expr.Let("__i", at.Node, ifMet(at.With(expr.Raw("__i"))))
 	}
 	text := Typed(StringType, "COALESCE($1, $2)", withOffset, AsText(x))
 	text.Zone = x.Zone
@@ -261,7 +269,7 @@ func exactText(x Value) Value {
 func BesideInstants(vals []Value) {
 	if slices.ContainsFunc(vals, Value.isInstant) && CommonType(vals) == StringType {
 		for i, x := range vals {
-			vals[i] = exactText(x)
+			vals[i] = exactText(x, repeatedTime)
 		}
 	}
 }

@@ -261,6 +261,9 @@ func (w *clockWorld) merges() {
 			"SELECT $x FROM src GROUP BY 1",
 			"SELECT * FROM (VALUES $list) v",
 			"SELECT date_trunc($x, 'day') + INTERVAL 1 DAY FROM src",
+			"SELECT if($x < $y, at, at + INTERVAL 1 SECOND) FROM src",
+			"SELECT greatest($x, $y) - INTERVAL 1 HOUR FROM src",
+			"SELECT (SELECT $x FROM src WHERE id = 0) + INTERVAL 1 HOUR",
 			"WITH RECURSIVE r AS (SELECT $x AS t, 0 AS i FROM src UNION ALL SELECT t + INTERVAL 40 MINUTE, i + 1 FROM r WHERE i < 2) SELECT t FROM r")
 		query := strings.NewReplacer("$x", x.sql, "$y", y.sql, "$list", strings.Join(list, ", "),
 			"$op", scantest.Pick(w.Rand, "UNION", "UNION ALL", "INTERSECT", "EXCEPT", "INTERSECT ALL", "EXCEPT ALL")).Replace(form)
