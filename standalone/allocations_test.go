@@ -14,7 +14,7 @@ import (
 // So the limits leave out flushes and the checkpoints of the raft log.
 func TestALoneInsertAllocatesLittle(t *testing.T) {
 	const (
-		maxBytes, maxObjects = 24 << 10, 360
+		maxBytes, maxObjects = 22 << 10, 345
 		tries, insertsPerTry = 50, 4
 	)
 	c := dialMySQL(t, start(t, nil))

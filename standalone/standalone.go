@@ -118,7 +118,7 @@ func Start(ctx context.Context, cfg Config) (_ *Standalone, err error) {
 	}
 	s.Ports = Ports{MySQL: tcp.Port(my), FEHTTP: tcp.Port(feHTTP), BEHTTP: tcp.Port(beHTTP), Flight: tcp.Port(flight)}
 
-	pipes := &peer.Pipes{}
+	pipes := &peer.Pipes{Direct: true}
 	tokens, err := openTokens(cfg)
 	if err != nil {
 		return nil, err

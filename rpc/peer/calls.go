@@ -38,6 +38,9 @@ type Calls struct {
 	open   func(ctx context.Context) (*Messages, error)
 	ctx    context.Context //nolint:containedctx // ends with Close
 	cancel context.CancelFunc
+	// pipe is set if the service is in this process.
+	pipe    *pipe
+	service string
 
 	mu      sync.Mutex
 	conn    *Messages
@@ -76,6 +79,11 @@ func (c *Calls) Call(ctx context.Context, request, reply proto.Message) error {
 	m, err := c.connect(ctx)
 	if err != nil {
 		return &notSentError{err}
+	}
+	if c.pipe != nil { // the connection has proved who is there
+		if made, err := c.pipe.direct.Load().call(ctx, c.service, request, reply); made {
+			return err
+		}
 	}
 	id, answer, err := c.send(ctx, m, request, reply)
 	if err != nil {
@@ -132,6 +140,9 @@ const (
 //
 // It notices the end of ctx up to 100 ms late. Its requests are many and small, so they share one timer for both checks.
 func (c *Calls) CallIfReached(ctx context.Context, request, reply proto.Message, giveUp func() bool) error {
+	if c.pipe != nil && c.pipe.allowsDirect { // the handler runs on this goroutine, and ends with ctx
+		return c.Call(ctx, request, reply)
+	}
 	reaching, reached := context.WithTimeout(ctx, reachTime)
 	m, err := c.connect(reaching)
 	reached()

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/test/bufconn"
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/doriserr"
@@ -343,7 +342,7 @@ func TestAPeerThatDoesNotRead(t *testing.T) {
 			return &bepb.LoadReply{Label: long}, nil
 		})
 		go srv.Serve(l)
-		conn, err := l.(*bufconn.Listener).Dial()
+		conn, err := l.(*pipe).Dial()
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -87,11 +87,12 @@ func appendAnswer(b []byte, id uint64, reply proto.Message, err error) ([]byte, 
 
 // HandleCalls makes a server answer Calls to a service. handle runs on a goroutine
 // of the call's own; its context ends when nobody waits for the answer any more,
-// and its reply may be nil.
+// and its reply may be nil. It must not change the request, which may be the caller's own.
 func HandleCalls[M any, R interface {
 	*M
 	proto.Message
 }, P proto.Message](s *Server, service string, handle func(context.Context, R) (P, error)) {
+	s.direct.handlers[service] = func(ctx context.Context, r proto.Message) (proto.Message, error) { return handle(ctx, r.(R)) }
 	s.HandleMessages(service, func(m *Messages, stop <-chan struct{}) {
 		w := workers{work: make(chan func()), keep: make(chan struct{}, keepWorkers)}
 		defer w.stop()

@@ -12,7 +12,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"google.golang.org/grpc/test/bufconn"
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/doriserr"
@@ -270,7 +269,7 @@ func TestSilentPeersKeepNobodyOut(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 2 * maxHandshakes {
-			conn, err := l.(*bufconn.Listener).Dial()
+			conn, err := l.(*pipe).Dial()
 			if err != nil {
 				t.Fatal(err)
 			}

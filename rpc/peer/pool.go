@@ -8,6 +8,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -227,6 +228,7 @@ func (p *Pool) Calls(n Node, name string) *Calls {
 	c := p.calls[key]
 	if c == nil {
 		c = newCalls(func(ctx context.Context) (*Messages, error) { return p.Open(ctx, n, name) })
+		c.service, c.pipe = name, p.pipes.find(n.Addr)
 		p.calls[key] = c
 	}
 	return c
@@ -253,9 +255,19 @@ func (p *Pool) Close() {
 type Pipes struct {
 	// BufferBytes is what a connection holds in each direction; 0 means 1 MiB.
 	BufferBytes int
+	// Direct lets Calls that have a connection run their handlers themselves.
+	Direct bool
 
 	mu    sync.Mutex
-	pipes map[string]*bufconn.Listener
+	pipes map[string]*pipe
+}
+
+// pipe is the listener of an in-process address.
+type pipe struct {
+	*bufconn.Listener
+	allowsDirect bool
+	// direct is nil until a server serves.
+	direct atomic.Pointer[directCalls]
 }
 
 // Listen makes addr an in-process address and returns its listener.
@@ -263,14 +275,14 @@ func (p *Pipes) Listen(addr string) net.Listener {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.pipes == nil {
-		p.pipes = map[string]*bufconn.Listener{}
+		p.pipes = map[string]*pipe{}
 	}
-	l := bufconn.Listen(cmp.Or(p.BufferBytes, 1<<20))
+	l := &pipe{Listener: bufconn.Listen(cmp.Or(p.BufferBytes, 1<<20)), allowsDirect: p.Direct}
 	p.pipes[addr] = l
 	return l
 }
 
-func (p *Pipes) find(addr string) *bufconn.Listener {
+func (p *Pipes) find(addr string) *pipe {
 	if p == nil {
 		return nil
 	}

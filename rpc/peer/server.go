@@ -22,13 +22,14 @@ type Server struct {
 	*grpc.Server
 	*acceptor
 	services map[string]MessageHandler
+	direct   *directCalls
 	// relayed is nil without ListenRelayed.
 	relayed *connQueue
 }
 
 // NewServer returns the server of a node.
 func NewServer(self *Self) *Server {
-	return &Server{Server: newGRPC(), acceptor: newAcceptor(self), services: map[string]MessageHandler{}}
+	return &Server{Server: newGRPC(), acceptor: newAcceptor(self), services: map[string]MessageHandler{}, direct: newDirectCalls()}
 }
 
 // HandleMessages makes h serve the connections that Pool.Open opens to service.
@@ -36,6 +37,9 @@ func (s *Server) HandleMessages(service string, h MessageHandler) { s.services[s
 
 // Serve serves what l accepts until the server is stopped. It closes l.
 func (s *Server) Serve(l net.Listener) error {
+	if p, ok := l.(*pipe); ok && p.allowsDirect {
+		p.direct.Store(s.direct)
+	}
 	in := newConnQueue(l)
 	if !s.watch(l, in, &serverServices{s, in, s.GetServiceInfo()}) {
 		l.Close()
@@ -79,6 +83,7 @@ func (r *serverServices) enter(conn net.Conn, service string) (kept bool) {
 func (s *Server) GracefulStop() {
 	s.end()
 	s.Server.GracefulStop()
+	s.direct.stop(true)
 	s.wg.Wait()
 }
 
@@ -93,6 +98,7 @@ func (s *Server) Stop() {
 		c.Close()
 	}
 	s.mu.Unlock()
+	s.direct.stop(false)
 	s.Server.Stop()
 	s.wg.Wait()
 }
