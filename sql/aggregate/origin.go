@@ -27,12 +27,13 @@ func (c Call) origin(rules *function.Translator, args []operand) *function.Origi
 	if len(args) == 3 { // the default of lag or lead
 		otherwise = function.Possible(args[2])
 		sort.Partial = sort.Partial || otherwise == nil || otherwise.Partial
+		sort.Checked = sort.Checked || otherwise != nil && otherwise.Checked
 	}
 	return sort.From(func() operand {
 		shown := args[0]
 		args[0] = o.Instant()
 		none := expr.SQL("make_timestamp($1)", value.MinDateTime-1)
-		if o.Partial { // a call that skips NULLs must skip the same rows
+		if o.FallsBack() { // a call that skips NULLs must skip the same rows
 			args[0].Node = expr.SQL("COALESCE($1, CASE WHEN $2 IS NOT NULL THEN $3 END)", args[0].Node, shown.Node, none)
 		}
 		switch {
@@ -45,7 +46,7 @@ func (c Call) origin(rules *function.Translator, args []operand) *function.Origi
 			args[2] = function.Null
 		}
 		x, _ := c.Translate(quiet, args) // it has accepted the local times
-		if o.Partial {
+		if o.FallsBack() {
 			x.Node = expr.SQL("(CASE WHEN $1 <> $2 THEN $1 END)", x.Node, none)
 		}
 		return x

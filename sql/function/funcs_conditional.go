@@ -88,7 +88,7 @@ func Coalesce(a []Value) Value {
 	typ := Unify(a)
 	var o *Origin
 	o = ChosenOrigin(given, func(instants []*expr.Node) *expr.Node {
-		if !o.Partial || len(given) == 1 {
+		if !o.FallsBack() || len(given) == 1 {
 			return expr.SQL("COALESCE($1)", instants)
 		}
 		return caseOf(each(given[:len(given)-1], func(x Value) *expr.Node { return expr.SQL("$1 IS NOT NULL", x.Node) }), instants)

@@ -21,6 +21,9 @@ import (
 type Origin struct {
 	// Partial says that the instant is NULL in rows where the value is a plain local time.
 	Partial bool
+	// Checked says that the value must get to fail where the instant is NULL. Only writes have such checks, so no type
+	// or result may depend on this: a write stores what its SELECT shows.
+	Checked bool
 	// Weak says that the statement asked for a local time, as by a cast. The instant then only tells
 	// the repeated hours apart, and arithmetic stays that of local times.
 	Weak bool
@@ -39,6 +42,9 @@ func (o Origin) From(instant func() Value) *Origin {
 	})
 	return &o
 }
+
+// FallsBack reports whether the value is needed in the rows where the instant is NULL.
+func (o *Origin) FallsBack() bool { return o.Partial || o.Checked }
 
 // Instant computes the origin.
 func (o *Origin) Instant() Value { return o.instant() }
@@ -81,24 +87,15 @@ func (t *Translator) Finished(x Value, o *Origin) Value {
 	if o == nil {
 		o = literalOrigin(x)
 	}
-	mayFail := x.Node.Has(expr.Failures) && x.Class() != NestedClass
+	if o != nil && x.Node.Has(expr.Failures) && x.Class() != NestedClass {
+		o = o.From(o.Instant)
+		o.Checked = true
+	}
 	// Such an origin is computed beside the value, and would draw other random numbers.
-	if o == nil || (o.Partial || mayFail) && x.Node.Has(expr.Volatile) || !t.tracksOrigins() {
+	if o == nil || o.FallsBack() && x.Node.Has(expr.Volatile) || !t.tracksOrigins() {
 		return x.WithOrigin(nil)
 	}
-	if mayFail && !o.Partial {
-		return x.WithOrigin(o.failingWith(x))
-	}
 	return x.WithOrigin(o)
-}
-
-// failingWith is an origin that fails where its value does, since rules use it in the value's place. A partial one
-// would do that too, but rules treat it otherwise, and a write would then store other values than its SELECT shows.
-func (o *Origin) failingWith(x Value) *Origin {
-	return o.From(func() Value {
-		at := o.Instant()
-		return at.With(expr.SQL("(CASE WHEN $1 IS NOT NULL THEN $2 END)", x.Node, at.Node))
-	})
 }
 
 func literalOrigin(x Value) *Origin {
@@ -152,7 +149,7 @@ func (e Value) standsForInstant() bool {
 
 // instantOr is the instant of an origin, and else that of the local time.
 func (o *Origin) instantOr(local Value) Value {
-	if o.Partial {
+	if o.FallsBack() {
 		return local.With(expr.SQL("COALESCE($1, $2)", o.Instant().Node, local.Node))
 	}
 	return local.With(o.Instant().Node)
@@ -171,6 +168,7 @@ func ChosenOrigin(vals []Value, choose func(instants []*expr.Node) *expr.Node) *
 			continue
 		}
 		origins[i], out.Partial, out.Weak, out.Present = o, out.Partial || o.Partial, out.Weak || o.Weak, out.Present && o.Present
+		out.Checked = out.Checked || o.Checked
 	}
 	return out.From(func() Value {
 		typ, instants := localInstant(0), make([]*expr.Node, len(origins))
@@ -204,7 +202,7 @@ func (t *Translator) agreeing(local Value, o Origin) *Origin {
 			date.Type.Scale = other.Type.Scale
 		}
 		at := quiet.like(date, other)
-		if o.Partial {
+		if o.FallsBack() {
 			at.Node = expr.SQL("(CASE WHEN $1 IS NOT NULL THEN $2 END)", other.Node, at.Node)
 		}
 		return at.castFrom(local)
@@ -220,7 +218,7 @@ func Exactly(x Value) Value {
 		return x.instant(AnInstant).castFrom(x)
 	case x.Literal != nil && x.Literal.Instant == "": // it names its zone
 		return x
-	case x.Literal != nil, !o.Partial && x.Node.Name == "from_unixtime":
+	case x.Literal != nil, !o.FallsBack() && x.Node.Name == "from_unixtime":
 		instant := o.Instant()
 		instant.Zone = x.Zone
 		return instant
@@ -316,6 +314,7 @@ func (t *Translator) withOrigins(call expr.Node, use dateUse, build rule, a []Va
 			return out, err
 		}
 		origins[i], all.Partial, all.Weak, all.Present = o, all.Partial || o.Partial, o.Weak, o.Present
+		all.Checked = all.Checked || o.Checked
 	}
 	if err != nil || out.isInstant() || !slices.ContainsFunc(a[:use.dates], func(x Value) bool { return !x.isInstant() }) {
 		return out, err
@@ -343,7 +342,7 @@ func (t *Translator) withOrigins(call expr.Node, use dateUse, build rule, a []Va
 	}
 	shown := exact.Instant()
 	shown = shown.Local().castFrom(shown)
-	if all.Partial { // the meaning of the call would promise what holds only for local times
+	if all.FallsBack() { // the meaning of the call would promise what holds only for local times
 		shown.Node = expr.New(expr.Node{Kind: expr.Call, Type: out.Type, Name: "coalesce", Args: []*expr.Node{shown.Node, out.Node}}, expr.SQL("COALESCE($1, $2)", shown.Node, out.Node))
 	}
 	return out.With(shown.Node).WithOrigin(exact), nil

@@ -75,7 +75,11 @@ func checkedInstants(s *session) {
 	}
 	s.exec("INSERT INTO written (at) SELECT if(early > 0, from_second(1743211800) + INTERVAL 1 DAY, 'never') FROM seconds") // a text of a skipped time
 	s.want("SELECT at FROM written WHERE at IS NOT NULL", "2025-03-30 03:00:00+02:00")
-	for _, x := range []string{"from_unixtime(-early)", "from_second(early * early)", "from_second(early * early) + INTERVAL 1 HOUR", "from_second(early) + INTERVAL early HOUR"} {
+	s.exec("INSERT INTO written (at) SELECT from_unixtime(early)" + strings.Repeat(" + INTERVAL 1 HOUR", 20) + " FROM seconds") // the checks must not multiply
+	for _, x := range []string{
+		"from_unixtime(-early)", "from_second(early * early)", "from_second(early * early) + INTERVAL 1 HOUR", "from_second(early) + INTERVAL early HOUR",
+		"element_at([from_second(early * early)], 1)", "(SELECT from_second(early * early) FROM seconds)", "greatest(from_second(early * early), from_second(late))",
+	} {
 		s.refused("INSERT INTO written (at) SELECT "+x+" FROM seconds", "a value to store")
 	}
 }
