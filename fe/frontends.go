@@ -64,10 +64,10 @@ func (s server) Kill(_ context.Context, r *fepb.KillRequest) (*fepb.KillReply, e
 
 // Redirect implements fepb.FrontendServer.
 func (s server) Redirect(ctx context.Context, r *fepb.RedirectRequest) (*fepb.RedirectReply, error) {
-	if s.n.http == nil || s.n.readiness.ready() != nil {
+	if s.n.readiness.ready() != nil {
 		return nil, doriserr.New(doriserr.NotAdmitted, "this frontend does not serve HTTP")
 	}
-	return fehttp.Redirect(ctx, s.n.http.Handler, r)
+	return fehttp.Redirect(ctx, s.n.front, r)
 }
 
 // otherFrontends are the other frontends for exec.
