@@ -182,7 +182,8 @@ func (p *plan) choose(s *spelling, given string) error {
 }
 
 // decimalMarks weighs the marks that a field's values allow against the standard, by which
-// 1.234 is little more than one: it needs no proof, and a stray comma does not overturn it.
+// 1.234 is little more than one: it needs no proof, and a stray comma does not overturn it. Nor do other
+// fields if all values are of that form, as coordinates beside prices may be.
 func (p *plan) decimalMarks(x *field, fields []*field, set uint) uint {
 	const point, comma = 1, 2
 	if x.pointed == 0 {
@@ -193,7 +194,7 @@ func (p *plan) decimalMarks(x *field, fields []*field, set uint) uint {
 		proofs += other.number.refuted[0]
 	}
 	switch {
-	case set == comma && proofs*10 < x.pointed:
+	case set == comma && (proofs*10 < x.pointed || x.pointed == x.number.values && x.kind != integer):
 		return point | comma
 	case set == point|comma && proofs == 0 && x.pointed == x.number.ambiguous && (p.described || !p.commaLand && x.kind != integer):
 		return point

@@ -160,8 +160,10 @@ func TestColumns(t *testing.T) {
 		"List\n\nid;zip;price;seen;ok\n1;01067;1.234,50;31.01.2024 14:05;TRUE\n":        "[{id BIGINT} {zip STRING} {price DECIMAL(18,4)} {seen DATETIME(6)} {ok BOOLEAN}]1|01067|1234.50|2024-01-31 14:05|TRUE|",
 		"a,b\n2025-10-26 02:30:00,2025-10-26T00:30:00.5Z\n2025-10-26 02:30:00+01:00,\n": "[{a DATETIME(6) WITH LOCAL TIME ZONE} {b DATETIME(6) WITH LOCAL TIME ZONE}]",
 		`{"at":"Sun, 26 Oct 2025 02:30:00 +0100"}`:                                      "[{at DATETIME(6) WITH LOCAL TIME ZONE}]",
-		"1|a\n2|b\n": "[{c1 BIGINT} {c2 STRING}]1|a|2|b|",
-		`{"a":1.5e3,"b":[1],"c":"2024-01-31","d":"7"}`: "[{a DOUBLE} {b JSON} {c DATE} {d STRING}]",
+		"n;price\n1.200;1,79\n800;1,82\n":                                               "[{n BIGINT} {price DECIMAL(18,4)}]1200|1.79|800|1.82|",
+		"lat;price\n52.520;1,79\n48.137;1,82\n":                                         `column lat is ambiguous: "52.520" on line 2 is 52.520 with --decimal ., and 52520 with --decimal ,`,
+		"1|a\n2|b\n":                                                                    "[{c1 BIGINT} {c2 STRING}]1|a|2|b|",
+		`{"a":1.5e3,"b":[1],"c":"2024-01-31","d":"7"}`:                                  "[{a DOUBLE} {b JSON} {c DATE} {d STRING}]",
 	} {
 		if got := outcome(t, text, Options{}, nil); !strings.HasPrefix(got, want) {
 			t.Errorf("%q:\n%q, want\n%q", text, got, want)
