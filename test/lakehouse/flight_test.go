@@ -162,6 +162,12 @@ func (n node) flightReaders(t testing.TB) map[string]flightReader {
 func flightAgrees(t testing.TB, db *sql.DB, readers map[string]flightReader, table string) int {
 	t.Helper()
 	want := selected(t, db, "SELECT * FROM "+table)
+	flightGives(t, readers, table, want)
+	return len(want.rows)
+}
+
+func flightGives(t testing.TB, readers map[string]flightReader, table string, want result) {
+	t.Helper()
 	for name, read := range readers {
 		for _, query := range []string{"SELECT * FROM " + table, "SELECT * FROM " + table + " ORDER BY 1"} {
 			got, err := read(t.Context(), query)
@@ -173,7 +179,6 @@ func flightAgrees(t testing.TB, db *sql.DB, readers map[string]flightReader, tab
 			}
 		}
 	}
-	return len(want.rows)
 }
 
 func TestFlightHistories(t *testing.T) {
@@ -183,7 +188,7 @@ func TestFlightHistories(t *testing.T) {
 	c := startStandalone(t)
 	c.exec(t, "SET GLOBAL time_zone = 'Europe/Berlin'")
 	c.exec(t, `CREATE DATABASE zoned; CREATE TABLE zoned.t (at DATETIME(3) WITH LOCAL TIME ZONE); INSERT INTO zoned.t VALUES ('2025-10-26 01:30:00Z'), (NULL)`)
-	flightAgrees(t, c.leader.open(t, "zoned"), c.leader.flightReaders(t), "zoned.t")
+	flightGives(t, c.leader.flightReaders(t), "zoned.t", selected(t, c.leader.open(t, "zoned"), "SELECT CAST(at AS TIMESTAMPTZ(3)) AS at FROM t"))
 	for _, path := range scripts {
 		database := strings.TrimSuffix(filepath.Base(path), ".sql")
 		t.Run(database, func(t *testing.T) {
