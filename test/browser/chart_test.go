@@ -64,6 +64,25 @@ func sheet(header string, rows int, row func(i int) string) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
+// Each table is a counter that rises while the clocks are set back. The larger one is grouped.
+func TestChartsOfARepeatedHour(t *testing.T) {
+	c, b := enter(t)
+	c.exec("SET GLOBAL time_zone = 'Europe/Berlin'")
+	c.exec("CREATE DATABASE meters")
+	for _, rows := range []int{40, 6000} {
+		c.exec(fmt.Sprintf(`CREATE TABLE meters.m%d (time DATETIME WITH LOCAL TIME ZONE, reading INT);
+			INSERT INTO meters.m%[1]d SELECT from_second(1761429600 + number * 18000 DIV %[1]d), number FROM numbers('number' = '%[1]d')`, rows))
+	}
+	b.view("sql")
+	for _, table := range []string{"m40", "m6000"} {
+		b.press("[data-do=toggleTable][data-table=" + table + "]")
+		b.press("[data-do=chart][data-table=" + table + "]")
+		b.until("editor.value.includes('`%s`') && results.querySelector('.chart')", table)
+		b.see(`02:30:00[.0]*\+02:00 .* 02:30:00[.0]*\+01:00`)
+		b.until("%s === '1,0,0'", shapes)
+	}
+}
+
 func TestChartsOfFiles(t *testing.T) {
 	_, b := enter(t)
 	month := func(i int) time.Time { return time.Date(2022, time.Month(1+i), 1, 0, 0, 0, 0, time.UTC) }

@@ -188,6 +188,7 @@ func TestOneTimeZone(t *testing.T) {
 	for _, table := range []string{"app", "local"} {
 		b.visit("db", "shop", "table", table, "range", "all")
 		b.until("document.querySelector('[data-do=browse]')?.dataset.sql.includes('`%s`')", table)
+		b.see("The bars of the repeated hour count both")
 		scrollToTheEnd(b, len(documents))
 	}
 	b.see("Time zone: Europe/Berlin")

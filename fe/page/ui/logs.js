@@ -234,9 +234,10 @@ async function colorsOf(source, range, signal) {
  */
 async function find(signal) {
   const source = await chosenSource(signal), typed = source.text ? searched.trim() : '';
-  const {from, to} = await chosenRange(source, signal), clocksChange = (await ask([clocksChangeQuery({from, to})], signal))[0].rows?.[0][0] === '1';
+  const {from, to} = await chosenRange(source, signal);
+  const [clocksChange, repeats] = (await ask([clocksChangeQuery({from, to})], signal))[0].rows?.[0].map(flag => flag === '1') ?? [];
   // Around a change of the clocks, the newest line need not have the latest local time.
-  const slack = clocksChange && rangeBox.value !== 'between' ? timeUnits.hour : 0, range = {from: from - slack, to: to + slack, clocksChange};
+  const slack = clocksChange && rangeBox.value !== 'between' ? timeUnits.hour : 0, range = {from: from - slack, to: to + slack, clocksChange, repeats};
   if (typed) source.colors = await colorsOf(source, range, signal);
   for (const name of fieldNames(typed)) source.named.set(name, await locate({source, range}, [name], signal));
   if (hasId(typed)) source.ids = (await locate({source, range}, idNames, signal)).filter(f => !source.columns.some(c => c.name === f.field && isNumeric(c.type)));
@@ -274,6 +275,7 @@ async function read(query, signal) {
       reading.length > 0 && h('p.terms', h('small', `Lines ${reading.join(', ')}`),
         h('button.small', {'data-do': 'searchWords', 'data-words': `"${typed.replaceAll('"', '*')}"`}, 'Search the text as it is')),
       total > 0 && histogram(counts, p),
+      total > 0 && query.range.repeats && h('p.terms', h('small', 'The clocks are set back in this time range. The bars of the repeated hour count both of its occurrences.')),
     ],
   };
 }

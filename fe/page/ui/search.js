@@ -9,7 +9,12 @@ import {conditionsOf, findsOf, loosened} from './words.js';
 /**
  * @typedef {import('./requests.js').Column} Column
  * @typedef {import('./locate.js').Place} Place
- * @typedef {{from: number, to: number, clocksChange?: boolean}} Range without its end, and whether summer time begins or ends near one of its ends
+ *
+ * @typedef {object} Range
+ * @property {number} from
+ * @property {number} to is not included
+ * @property {boolean} [clocksChange] says that summer time begins or ends near one of its ends
+ * @property {boolean} [repeats] says that it has an hour that the clocks repeat
  *
  * @typedef {object} Source
  * @property {string} db
@@ -58,9 +63,16 @@ function textOf({columns, text, colors}) {
 /** @param {string} time a column, which may hold instants */
 const local = time => `CAST(${sqlName(time)} AS DATETIME(6))`;
 
-/** @param {Range} range */
+/** @type {(from: number, to: number) => string} */
+const elapsed = (from, to) => `unix_timestamp('${stamp(to)}') - unix_timestamp('${stamp(from)}')`;
+
+/**
+ * clocksChangeQuery gives clocksChange and repeats of a range.
+ * @param {Range} range
+ */
 export const clocksChangeQuery = ({from, to}) =>
-  `SELECT ${[from, to].map(at => `unix_timestamp('${stamp(at + nearMs)}') - unix_timestamp('${stamp(at - nearMs)}') NOT IN (0, ${2 * nearMs / 1e3})`).join(' OR ')}`;
+  `SELECT ${[from, to].map(at => `${elapsed(at - nearMs, at + nearMs)} NOT IN (0, ${2 * nearMs / 1e3})`).join(' OR ')},
+  ${elapsed(from, to + timeUnits.hour)} > ${Math.ceil((to + timeUnits.hour - from) / 1e3) + 1}`;
 
 /** @type {(source: Source, typed: string) => string[]} */
 const demandsOf = (source, typed) => [...source.conditions, ...conditionsOf(typed, source, textOf(source))];
