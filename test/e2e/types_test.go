@@ -236,8 +236,11 @@ func TestTypes(t *testing.T) {
 		send(s, a.beHTTP, tab, 1, "sync_mode")
 		compare(s, tab, "in sync mode")
 	}
+	// A group that begins before the backend knows the new interval ends after a few seconds.
 	for _, tab := range tables {
 		s.run(fmt.Sprintf(`ALTER TABLE %s SET ("group_commit_interval_ms" = "600000")`, tab.name))
+	}
+	for _, tab := range tables {
 		send(s, a.beHTTP, tab, 100_001, "async_mode")
 	}
 	if n := len(a.wals(t)); n < len(tables) {
