@@ -124,7 +124,7 @@ func (c *RegisterBackend) apply(s *State) (Result, error) {
 func (s *State) leaveAddress(holder *Backend, to int64) {
 	next := *holder
 	if next.Alive {
-		next.Alive, next.DownSinceFSM = false, s.book.Clock()
+		next.Alive, next.DownSinceFSM = false, s.Clock()
 	}
 	next.ErrMsg = fmt.Sprintf("backend %d now uses its address %s:%d: it has no address until it registers again", to, holder.Host, holder.HeartbeatPort)
 	next.Host, next.HTTPPort, next.RPCPort, next.HeartbeatPort = "", 0, 0, 0
@@ -232,7 +232,7 @@ func (c *SetBackendAlive) apply(s *State) (Result, error) {
 	next := *b
 	next.Alive, next.ErrMsg = c.Alive, c.ErrMsg
 	if b.Alive && !c.Alive {
-		next.DownSinceFSM = s.book.Clock()
+		next.DownSinceFSM = s.Clock()
 	}
 	s.backends[c.ID] = &next
 	return Result{ID: c.ID}, nil
@@ -349,7 +349,7 @@ func (s *State) needing(backendID int64, living bool) map[int64]bool {
 			// The replicas of a dropped BE are listed until the scheduler takes them out.
 			elsewhere := slices.ContainsFunc(holders, func(id int64) bool {
 				be := s.backends[id]
-				return id != backendID && be != nil && (be.Alive || !living) && s.book.Missing(p.of.ID, tablet, id) == 0
+				return id != backendID && be != nil && (be.Alive || !living) && s.FirstMissing(p.of.ID, tablet, id) == 0
 			})
 			if !elsewhere && slices.Contains(holders, backendID) {
 				ids[p.tableID] = true

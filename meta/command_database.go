@@ -169,7 +169,7 @@ func (c *EraseRecycled) apply(s *State) (Result, error) {
 
 // recycleDatabase notes what a database has when it is dropped.
 func (s *State) recycleDatabase(d *Database, wallMs int64) {
-	r := &RecycledDatabase{Database: *d, DroppedMs: wallMs, DroppedFSM: s.book.Clock()}
+	r := &RecycledDatabase{Database: *d, DroppedMs: wallMs, DroppedFSM: s.Clock()}
 	r.Tables = each(s.Tables(d.ID), func(t *Table) int64 { return t.ID })
 	for _, v := range slices.SortedFunc(maps.Values(s.views), byNameThenID) {
 		if v.DBID == d.ID {

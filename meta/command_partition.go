@@ -101,7 +101,7 @@ func (c *DropPartitions) apply(s *State) (Result, error) {
 	for _, name := range c.Names {
 		if p := next.PartitionByName(name); p != nil {
 			next.Partitions = slices.DeleteFunc(next.Partitions, func(o *Partition) bool { return o == p })
-			next.Dropped = append(next.Dropped, &DroppedPartition{Partition: p, Until: next.Epoch, DroppedMs: c.WallMs, DroppedFSM: s.book.Clock(), Copies: copies, Expired: expired})
+			next.Dropped = append(next.Dropped, &DroppedPartition{Partition: p, Until: next.Epoch, DroppedMs: c.WallMs, DroppedFSM: s.Clock(), Copies: copies, Expired: expired})
 		} else if !c.IfExists {
 			return Result{}, doriserr.New(doriserr.Analysis, "Error in list of partitions to DROP: table %s has no partition %s", t.Name, name)
 		}
@@ -202,11 +202,11 @@ func (s *State) expiry(t *Table, d *DroppedPartition) (ms int64, ok bool) {
 	if d.InBin() {
 		ms = d.DroppedFSM + s.trashMs()
 		if d.Erase {
-			ms = s.book.Clock()
+			ms = s.Clock()
 		}
-		return ms, ms > s.book.Clock() || !s.rules().sparesPrecommitted || !s.PrecommittedPartitions(t.ID)[d.ID]
+		return ms, ms > s.Clock() || !s.rules().sparesPrecommitted || !s.PrecommittedPartitions(t.ID)[d.ID]
 	}
-	return s.book.Clock(), !slices.ContainsFunc(s.book.Undecided(), func(x *txn.Txn) bool { return x.TableID == t.ID && x.TableEpoch < d.Until })
+	return s.Clock(), !slices.ContainsFunc(s.book.Undecided(), func(x *txn.Txn) bool { return x.TableID == t.ID && x.TableEpoch < d.Until })
 }
 
 // sweepPartitions does what expiry says.
@@ -214,7 +214,7 @@ func (s *State) sweepPartitions(wallMs int64) {
 	due := func(t *Table) func(*DroppedPartition) bool {
 		return func(d *DroppedPartition) bool {
 			at, ok := s.expiry(t, d)
-			return ok && at <= s.book.Clock()
+			return ok && at <= s.Clock()
 		}
 	}
 	var tables []*Table

@@ -106,7 +106,7 @@ func (c *AddReplica) apply(s *State) (Result, error) {
 	r := Replica{ID: s.newID(), BackendID: c.BackendID, Cloning: s.beginsCloning(at, c.BackendID)}
 	if r.Cloning && s.rules().movesAwaitLoads {
 		s.book.DiscardUnnamed(s.places[at.partition.ID].tableID)
-		r.Since = s.book.NextID()
+		r.Since = s.NextTxnID()
 	}
 	s.setReplicas(at, append(slices.Clone(at.tablet.Replicas), r))
 	return Result{ID: r.ID}, nil
@@ -137,7 +137,7 @@ func (s *State) AwaitedLoad(partitionID, tabletID int64, r Replica) *txn.Txn {
 		b := s.backends[id]
 		alive := b != nil && b.Alive
 		dead, leaving = dead || !alive, leaving || alive && b.Decommissioned
-		serves = serves || alive && s.book.Missing(partitionID, tabletID, id) == 0
+		serves = serves || alive && s.FirstMissing(partitionID, tabletID, id) == 0
 	}
 	if dead && !leaving || !serves {
 		return nil
@@ -259,7 +259,7 @@ func (s *State) StoredOn(backendID int64) (versions, cloned map[int64]int64) {
 		}
 		for _, t := range place.of.Tablets {
 			for _, r := range t.Replicas {
-				if r.BackendID == backendID && r.Cloned && s.book.Missing(id, t.ID, backendID) == 0 {
+				if r.BackendID == backendID && r.Cloned && s.FirstMissing(id, t.ID, backendID) == 0 {
 					cloned[t.ID] = r.ID
 				}
 			}
@@ -303,9 +303,6 @@ func (s *State) ReplicaOn(partitionID, tabletID, backendID int64) (id int64, clo
 	return p.ids[tabletBackend{tabletID, backendID}], slices.Contains(p.cloning[tabletID], backendID)
 }
 
-// PartitionBackends is txn.Book.Backends.
-func (s *State) PartitionBackends(partitionID int64) []int64 { return s.book.Backends(partitionID) }
-
 // TabletBackends are the BEs whose replicas count for a tablet's majority. The caller must not change the slice.
 func (s *State) TabletBackends(partitionID, tabletID int64) []int64 {
 	holders, _ := placement{s}.Holders(partitionID, tabletID)
@@ -347,7 +344,7 @@ func (s *State) Replaceable(backendID int64) (tabletIDs []int64) {
 	for id, place := range s.allPlaces() {
 		for tablet, holders := range place.holders {
 			if _, here := place.ids[tabletBackend{tablet, backendID}]; here && slices.ContainsFunc(holders, func(h int64) bool {
-				return h != backendID && s.IsAlive(h) && s.book.Missing(id, tablet, h) == 0
+				return h != backendID && s.IsAlive(h) && s.FirstMissing(id, tablet, h) == 0
 			}) {
 				tabletIDs = append(tabletIDs, tablet)
 			}
@@ -433,7 +430,7 @@ func (c *ReportReplica) apply(s *State) (Result, error) {
 		s.book.ReportMissing(partition, c.TabletID, c.BackendID, c.Version)
 	case ReplicaRepaired:
 		s.book.ReportRepaired(partition, c.TabletID, c.BackendID, c.Version, c.WallMs, placement{s})
-		if at.replica.Cloning && s.book.Missing(partition, c.TabletID, c.BackendID) == 0 && s.AwaitedLoad(partition, c.TabletID, at.replica) == nil {
+		if at.replica.Cloning && s.FirstMissing(partition, c.TabletID, c.BackendID) == 0 && s.AwaitedLoad(partition, c.TabletID, at.replica) == nil {
 			s.promote(at, c.WallMs)
 		}
 	}

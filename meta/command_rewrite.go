@@ -60,7 +60,7 @@ func (s *State) beginRewrite(t, to *Table, c *AlterTable) (Result, error) {
 	next.SchemaVersion++
 	to.SchemaVersion = next.SchemaVersion + 1
 	next.Rewrite = &Rewrite{
-		ID: int64(s.index), MetaEpoch: s.metaEpoch, To: to, Distributed: c.Distributed, Since: s.book.NextID(), StartMs: c.WallMs, TimeoutMs: cmp.Or(c.TimeoutMs, defaultRewriteMs),
+		ID: int64(s.index), MetaEpoch: s.metaEpoch, To: to, Distributed: c.Distributed, Since: s.NextTxnID(), StartMs: c.WallMs, TimeoutMs: cmp.Or(c.TimeoutMs, defaultRewriteMs),
 	}
 	if err := s.checkAlterQuota(t, &next); err != nil {
 		return Result{}, err
@@ -125,7 +125,7 @@ func (s *State) addShadow(t *Table, source *Partition, c *AdvanceRewrite) error 
 		return err
 	}
 	s.book.DiscardUnnamed(t.ID)
-	sh := Shadow{Partition: s.newPartitions(placed, source.Epoch)[0], Source: source.ID, Since: s.book.NextID()}
+	sh := Shadow{Partition: s.newPartitions(placed, source.Epoch)[0], Source: source.ID, Since: s.NextTxnID()}
 	if old := j.ShadowOf(source.ID); old != nil {
 		s.erasePartition(old.ID, c.WallMs)
 		*old = sh

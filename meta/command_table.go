@@ -204,7 +204,7 @@ func (s *State) recycle(t *Table, dbName string, force bool, wallMs int64) {
 	s.cancelRoutineLoads(t.ID, wallMs)
 	delete(s.tables, t.ID)
 	delete(s.names, tableName{t.DBID, t.Name})
-	r := &RecycledTable{Table: t, DatabaseName: dbName, DroppedMs: wallMs, DroppedFSM: s.book.Clock()}
+	r := &RecycledTable{Table: t, DatabaseName: dbName, DroppedMs: wallMs, DroppedFSM: s.Clock()}
 	s.recycled[t.ID] = r
 	if force {
 		s.erase(r, wallMs)
@@ -230,14 +230,14 @@ func (s *State) erase(r *RecycledTable, wallMs int64) {
 // tombstones that no group record names. It reports whether anything changed.
 func (s *State) sweepRecycled(wallMs int64) bool {
 	keep := s.trashMs()
-	s.recycledDBs = slices.DeleteFunc(s.recycledDBs, func(d *RecycledDatabase) bool { return s.book.Clock()-d.DroppedFSM >= keep })
+	s.recycledDBs = slices.DeleteFunc(s.recycledDBs, func(d *RecycledDatabase) bool { return s.Clock()-d.DroppedFSM >= keep })
 	changed := false
 	for _, r := range s.RecycledTables() {
 		switch {
-		case !r.Erased && s.book.Clock()-r.DroppedFSM >= keep:
+		case !r.Erased && s.Clock()-r.DroppedFSM >= keep:
 			s.erase(r, wallMs)
 			changed = true
-		case r.Erased && len(s.book.TableGroups(r.Table.ID)) == 0:
+		case r.Erased && len(s.TableGroups(r.Table.ID)) == 0:
 			delete(s.recycled, r.Table.ID)
 			changed = true
 		}
@@ -416,7 +416,7 @@ func (t *Table) checkEpoch(epoch uint64) error {
 // for its replay takes none. An origin that was dropped may still run, and its witness commits
 // what it acknowledges.
 func (s *State) CheckOpenGroups(t *Table, epoch uint64) error {
-	for _, g := range s.book.OpenGroups(t.ID) {
+	for _, g := range s.OpenGroups(t.ID) {
 		if left := s.lifeLeft(g); g.TableEpoch < epoch && left > 0 {
 			return doriserr.New(doriserr.Blocked, "Table '%s' is waiting for group %d on backend %d, which may accept loads for another %d s, try again",
 				t.Name, g.ID, g.Origin(), (left+999)/1000)
@@ -431,9 +431,9 @@ func (s *State) lifeLeft(g *txn.Txn) int64 {
 	if b == nil && !g.Witnessed() || g.Sealed() {
 		return 0
 	}
-	left := g.Closes() - s.book.Clock()
+	left := g.Closes() - s.Clock()
 	if g.Group.LifeMs == 0 && b != nil { // as the build decided that began it
-		if left = b.DownSinceFSM + g.Group.IntervalMs - s.book.Clock(); b.Alive {
+		if left = b.DownSinceFSM + g.Group.IntervalMs - s.Clock(); b.Alive {
 			left = max(left, 1)
 		}
 	}

@@ -81,7 +81,7 @@ func (s *State) droppedName(id int64) string {
 // dropped is found under any database's id: no name leads to its own any more.
 func (s *State) twoPhaseTxn(c *FinishTwoPhase) (*txn.Txn, error) {
 	if c.TxnID != 0 {
-		t := s.book.Get(c.TxnID)
+		t := s.Txn(c.TxnID)
 		if t == nil || t.DBID != c.DBID && s.dbs[t.DBID] != nil {
 			return nil, doriserr.New(doriserr.TxnNotFound, "transaction [%d] not found", c.TxnID)
 		}
@@ -122,7 +122,7 @@ func (s *State) TwoPhaseDatabase(name string, txnID int64, label string) (id int
 		return t.DBID, true
 	}
 	// It may be decided already: the answer by id says how.
-	if t := s.book.Get(txnID); t != nil && s.dbs[t.DBID] == nil {
+	if t := s.Txn(txnID); t != nil && s.dbs[t.DBID] == nil {
 		return t.DBID, true
 	}
 	return 0, false

@@ -108,7 +108,7 @@ func (c *BeginTxn) apply(s *State) (Result, error) {
 			return Result{}, err
 		}
 	}
-	if t := s.book.ByRequest(c.RequestID); t != nil {
+	if t := s.TxnByRequest(c.RequestID); t != nil {
 		t, err := s.book.BeginAgain(t, c.TimeoutMs)
 		return txnResult(t), err
 	}
@@ -219,7 +219,7 @@ type CommitTxn struct {
 
 // checkLogs refuses a commit that would make a publish log longer which nothing can shorten.
 func (c *CommitTxn) checkLogs(s *State) error {
-	if t := s.book.Get(c.TxnID); c.Draft == nil && (t == nil || t.State != txn.Prepare) {
+	if t := s.Txn(c.TxnID); c.Draft == nil && (t == nil || t.State != txn.Prepare) {
 		return nil
 	}
 	for _, p := range c.Partitions {
@@ -234,12 +234,12 @@ func (c *CommitTxn) checkLogs(s *State) error {
 func (c *CommitTxn) apply(s *State) (Result, error) {
 	if c.Owner.BackendID != 0 {
 		if err := s.checkBoot(c.Owner.BackendID, c.Owner.BootEpoch); err != nil {
-			return Result{Txn: s.book.Get(c.TxnID)}, err
+			return Result{Txn: s.Txn(c.TxnID)}, err
 		}
 	}
 	if c.LogsFull {
 		if err := c.checkLogs(s); err != nil {
-			return txnResult(s.book.Get(c.TxnID)), err
+			return txnResult(s.Txn(c.TxnID)), err
 		}
 	}
 	if c.Draft != nil {
@@ -248,7 +248,7 @@ func (c *CommitTxn) apply(s *State) (Result, error) {
 	if err := s.name(c); err != nil {
 		return Result{}, err
 	}
-	before := s.book.Get(c.TxnID)
+	before := s.Txn(c.TxnID)
 	if c.Progress != nil && before != nil && before.State == txn.Prepare {
 		return s.commitBatch(before, c)
 	}
@@ -259,7 +259,7 @@ func (c *CommitTxn) apply(s *State) (Result, error) {
 	if err != nil || c.Next == [16]byte{} {
 		return res, err
 	}
-	res.Next = s.book.ByRequest(c.Next)
+	res.Next = s.TxnByRequest(c.Next)
 	if res.Next == nil && before.State == txn.Prepare {
 		res.Next = s.beginNext(res.Txn, c)
 	}
@@ -267,12 +267,12 @@ func (c *CommitTxn) apply(s *State) (Result, error) {
 }
 
 func (c *CommitTxn) decide(s *State) (Result, error) {
-	if t := s.book.Get(c.TxnID); t != nil && t.State == txn.Prepare && c.Copied.ShadowID != 0 {
+	if t := s.Txn(c.TxnID); t != nil && t.State == txn.Prepare && c.Copied.ShadowID != 0 {
 		t, err := s.commitCopy(t, c)
 		return txnResult(t), err
 	}
 	var targets map[int64]txn.Target
-	if t := s.book.Get(c.TxnID); t != nil && t.IsLease() && t.State == txn.Prepare {
+	if t := s.Txn(c.TxnID); t != nil && t.IsLease() && t.State == txn.Prepare {
 		var err error
 		if targets, err = s.leaseTargets(t, c); err != nil {
 			return txnResult(t), err
@@ -335,7 +335,7 @@ func (s *State) present(parts []txn.PartitionCommit) []txn.PartitionCommit {
 
 // commit asks the rules for a commit, unless the table is gone.
 func (s *State) commit(c *txn.Commit) (Result, error) {
-	if t := s.book.Get(c.TxnID); t != nil && t.State.Undecided() {
+	if t := s.Txn(c.TxnID); t != nil && t.State.Undecided() {
 		table, err := s.liveTable(t.TableID)
 		if t.HasWAL() && s.GroupTable(t.TableID) != nil { // its rows were acknowledged
 			table, err = s.GroupTable(t.TableID), nil
@@ -380,7 +380,7 @@ type AbortTxn struct {
 func (c *AbortTxn) apply(s *State) (Result, error) {
 	if c.Owner.BackendID != 0 {
 		if err := s.checkBoot(c.Owner.BackendID, c.Owner.BootEpoch); err != nil {
-			return Result{Txn: s.book.Get(c.TxnID)}, err
+			return Result{Txn: s.Txn(c.TxnID)}, err
 		}
 	}
 	t, err := s.book.Abort(&txn.Abort{TxnID: c.TxnID, Owner: c.Owner, Reason: c.Reason, Force: c.Force, WallMs: c.WallMs})
@@ -491,7 +491,7 @@ func (c *Tick) apply(s *State) (Result, error) {
 	}
 	down := configInt(s.config, ConfigAbortDownS, defaultAbortDownS) * 1000
 	for _, b := range s.Backends() {
-		if !b.Alive && s.book.Clock()-b.DownSinceFSM >= down {
+		if !b.Alive && s.Clock()-b.DownSinceFSM >= down {
 			s.book.EndOwner(b.ID, b.BootEpoch+1, txn.ReasonDown, c.WallMs)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 // name gives the commit's transaction to its load, unless an earlier try has. One that cannot be named
 // is discarded: the load then begins its own, and a delayed try must not store the rows again.
 func (s *State) name(c *CommitTxn) error {
-	t := s.book.Get(c.TxnID)
+	t := s.Txn(c.TxnID)
 	switch {
 	case t == nil, c.Name == nil && !t.Unnamed(), c.Name != nil && t.RequestID == c.Name.RequestID && !t.Unnamed():
 		return nil

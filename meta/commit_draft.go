@@ -51,6 +51,3 @@ func (s *State) commitDraft(c *CommitTxn) (Result, error) {
 func (s *State) DraftGone(id, existedFSM int64) bool {
 	return !s.book.HasDraft(id) && s.book.DraftExpired(existedFSM) && !s.Unreconciled(id)
 }
-
-// ForgottenBefore is txn.Book.ForgottenBefore.
-func (s *State) ForgottenBefore() int64 { return s.book.ForgottenBefore() }

@@ -27,9 +27,6 @@ func (s *State) rewriteOf(partitionID int64) *Rewrite {
 	return nil
 }
 
-// ForgottenDeletes is the version through which a partition's deletes keep no row out.
-func (s *State) ForgottenDeletes(partitionID int64) int64 { return s.book.Forgotten(partitionID) }
-
 // choose leaves of the rows that a load wrote twice those that count now: the source's
 // until the switch, and the shadow's from the cut on.
 func (s *State) choose(parts []txn.PartitionCommit, precommit bool) []txn.PartitionCommit {

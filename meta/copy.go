@@ -53,7 +53,8 @@ func CopyOf(v Viewer) (c *State) {
 		})
 		book.CopyOpen(s.book)
 		c = s.copyCatalog()
-		c.places, c.book = places, book
+		c.places = places
+		c.setBook(book)
 	})
 	return c
 }

@@ -14,7 +14,7 @@ func (u unlocked) View(f func(*State)) { f(u.State) }
 func TestACopySharesNoMap(t *testing.T) {
 	s := New()
 	c := CopyOf(unlocked{s})
-	for _, pair := range [][2]any{{s, c}, {s.book, c.book}, {&s.answers, &c.answers}} {
+	for _, pair := range [][2]any{{s, c}, {s.BookReader, c.BookReader}, {&s.answers, &c.answers}} {
 		a, b := reflect.ValueOf(pair[0]).Elem(), reflect.ValueOf(pair[1]).Elem()
 		for i := range a.NumField() {
 			if kind := a.Field(i).Kind(); (kind == reflect.Map || kind == reflect.Pointer) && !b.Field(i).IsNil() && a.Field(i).Pointer() == b.Field(i).Pointer() {

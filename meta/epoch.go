@@ -21,7 +21,7 @@ type leap struct{ id, nextID, nextTxn int64 }
 // and found out from the backends as far as they know it. The FE with this id is the
 // only one left; the others join again as new ones.
 func (s *State) StartEpoch(frontend string) {
-	l := leap{id: s.nextID, nextID: s.nextID + idLeap, nextTxn: s.book.NextID() + idLeap}
+	l := leap{id: s.nextID, nextID: s.nextID + idLeap, nextTxn: s.NextTxnID() + idLeap}
 	s.leaps = append(s.leaps, l)
 	s.metaEpoch = max(s.metaEpoch, 1) + 1 // metadata that was lost entirely was in epoch 1 too
 	s.nextID = l.nextID
@@ -79,12 +79,6 @@ func (s *State) NeverCommitted(partitionID, version int64) bool {
 	return partitionID >= s.nextID || s.book.Beyond(partitionID, version)
 }
 
-// Reconciling are the partitions that take no rows until ReconcilePartition, by id.
-func (s *State) Reconciling() []txn.Reconciling { return s.book.Reconciling() }
-
-// IsReconciling reports whether a partition is among those of Reconciling.
-func (s *State) IsReconciling(partitionID int64) bool { return s.book.IsReconciling(partitionID) }
-
 // Unreconciled reports whether only replicas may know what became of a transaction, since the
 // metadata went back. Nobody may act on what they say of it until the partitions of its
 // table are reconciled, all partitions if it is unknown.
@@ -92,7 +86,7 @@ func (s *State) Unreconciled(txnID int64) bool {
 	if len(s.leaps) == 0 || txnID >= s.leaps[len(s.leaps)-1].nextTxn && !txn.IsDraftID(txnID) {
 		return false
 	}
-	if t := s.book.Get(txnID); t != nil {
+	if t := s.Txn(txnID); t != nil {
 		return slices.ContainsFunc(t.Tables(), func(u txn.Use) bool { return s.UnreconciledTable(u.TableID) })
 	}
 	return s.book.Unreconciled(func(int64) bool { return true })

@@ -10,12 +10,6 @@ import (
 // TxnDeleteLevel is the feature level from which a lease may write several predicates of DELETEs, and rows, as one version.
 const TxnDeleteLevel = 8
 
-// NextTxnID is above the ids of all transactions so far.
-func (s *State) NextTxnID() int64 { return s.book.NextID() }
-
-// TxnByRequest is the transaction that a request began, nil if there is none.
-func (s *State) TxnByRequest(id [16]byte) *txn.Txn { return s.book.ByRequest(id) }
-
 // LeaseHeld reports whether an undecided lease keeps others from these uses, or an overwrite that is about to become visible.
 func (s *State) LeaseHeld(uses []txn.Use) bool {
 	return s.book.LeaseHeld(uses) || slices.ContainsFunc(uses, func(u txn.Use) bool { return len(s.switching(s.GroupTable(u.TableID))) > 0 })

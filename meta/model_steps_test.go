@@ -446,7 +446,7 @@ func (m *model) addReplica(t *rapid.T) {
 	p := m.parts[part.ID]
 	r := &modelReplica{backend: be.id, cloning: m.beginsCloning(part.ID, tablet, be.id)}
 	if r.cloning {
-		r.since = m.s.book.NextID()
+		r.since = m.s.NextTxnID()
 	}
 	for v := int64(2); v <= int64(len(p.log))+1; v++ {
 		p.missing[missingKey(tablet, be.id, v)] = true

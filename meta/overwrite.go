@@ -54,7 +54,7 @@ func (c *StageOverwrite) apply(s *State) (Result, error) {
 	if err := cmp.Or(s.checkReplacing(), err); err != nil {
 		return Result{}, err
 	}
-	switch x := s.book.Get(c.TxnID); {
+	switch x := s.Txn(c.TxnID); {
 	case x == nil || x.State != txn.Prepare || x.TableID != t.ID || x.Group != nil || x.IsLease():
 		return Result{}, doriserr.New(doriserr.TxnState, "transaction [%d] is not a running load into table %s", c.TxnID, t.Name)
 	case x.SchemaVersion < t.Rewritten:
@@ -137,7 +137,7 @@ func (s *State) checkReplaced(t *Table, x *txn.Txn, parts []txn.PartitionCommit)
 func (s *State) settleOverwrites() {
 	for _, id := range slices.Sorted(maps.Keys(s.overwritten)) {
 		for _, o := range s.GroupTable(id).Overwrites {
-			x := cmp.Or(s.book.Get(o.TxnID), &txn.Txn{State: txn.Aborted})
+			x := cmp.Or(s.Txn(o.TxnID), &txn.Txn{State: txn.Aborted})
 			// After a recovery, replicas may prove that an aborted transaction was visible.
 			if x.State != txn.Visible && (x.State != txn.Aborted || s.doubtful(x) != nil) {
 				continue
@@ -159,7 +159,7 @@ func (s *State) settleOverwrites() {
 func (s *State) switchStaged(t *Table, o *Overwrite, wallMs int64) {
 	// Groups that still take loads keep their rows. The frontend has waited for older ones.
 	epoch := t.Epoch
-	for _, g := range s.book.OpenGroups(t.ID) {
+	for _, g := range s.OpenGroups(t.ID) {
 		if s.lifeLeft(g) > 0 {
 			epoch = min(epoch, g.TableEpoch)
 		}

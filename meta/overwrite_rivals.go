@@ -86,7 +86,7 @@ func (s *State) switching(t *Table) (committed []*Overwrite) {
 		return nil
 	}
 	for _, o := range t.Overwrites {
-		if x := s.book.Get(o.TxnID); x != nil && x.State == txn.Committed {
+		if x := s.Txn(o.TxnID); x != nil && x.State == txn.Committed {
 			committed = append(committed, o)
 		}
 	}

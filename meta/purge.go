@@ -8,7 +8,7 @@ const PurgeLevel = 8
 // NeedlessDeletes is a version through which no commit after the present ones needs the deletes of a partition, which must exist.
 func (s *State) NeedlessDeletes(t *Table, partitionID int64) int64 {
 	if !t.Ordered() {
-		return s.book.Forgotten(partitionID)
+		return s.ForgottenDeletes(partitionID)
 	}
 	v, _ := s.PartitionVersion(partitionID)
 	return s.book.LowestRank(t.ID, partitionID, v.Committed)
@@ -23,7 +23,7 @@ func (s *State) agingDeletes(yield func(tableID, partitionID int64) bool) {
 		}
 		for _, p := range t.WritablePartitions() {
 			_, committed, _, ok := s.book.Versions(p.ID)
-			if ok && committed > max(s.book.Forgotten(p.ID), txn.FirstVersion) && !yield(t.ID, p.ID) {
+			if ok && committed > max(s.ForgottenDeletes(p.ID), txn.FirstVersion) && !yield(t.ID, p.ID) {
 				return
 			}
 		}

@@ -40,7 +40,7 @@ func walkLostOverwrite(w historyWalk, alive bool) txn.State {
 	w.send(&StageOverwrite{TableID: w.table().ID, TxnID: overwrite.ID, Whole: true})
 	w.send(&SetBackendAlive{ID: w.owner.BackendID, BootEpoch: w.owner.BootEpoch, Alive: alive})
 	w.send(&Tick{DeltaMs: 1000, Term: 1})
-	return w.s.book.Get(overwrite.ID).State
+	return w.s.Txn(overwrite.ID).State
 }
 
 func TestADeleteRaisesTheEpochOfSeries(t *testing.T) {
@@ -64,7 +64,7 @@ func walkOverwrite(w historyWalk, claim string) (states []txn.State) {
 	load, overwrite := w.open(w.table()), w.open(w.table())
 	commitLoad := func() {
 		w.write(load, w.table().Partitions[0])
-		states = append(states, w.s.book.Get(load.ID).State)
+		states = append(states, w.s.Txn(load.ID).State)
 	}
 	w.send(&StageOverwrite{TableID: w.table().ID, TxnID: overwrite.ID, Whole: true, Partitions: []string{w.table().Partitions[0].Name}})
 	commitLoad()
@@ -73,7 +73,7 @@ func walkOverwrite(w historyWalk, claim string) (states []txn.State) {
 	commitLoad()
 	w.send(published)
 	commitLoad()
-	if dropped := w.s.book.Get(load.ID).DroppedRows; dropped > 0 {
+	if dropped := w.s.Txn(load.ID).DroppedRows; dropped > 0 {
 		w.t.Errorf("the commit has left out %d rows", dropped)
 	}
 	return states

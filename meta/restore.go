@@ -46,7 +46,7 @@ func Restore(in io.Reader) (*State, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot read snapshot: %w", err)
 	}
-	s.book = book
+	s.setBook(book)
 	s.readLimits()
 	return s, nil
 }

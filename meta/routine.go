@@ -176,6 +176,6 @@ func (s *State) SavedRoutineLoad(j *RoutineLoad) *RoutineLoad {
 }
 
 func (s *State) awaitsPublish(c Cursor) bool {
-	t := s.book.Get(c.TxnID)
+	t := s.Txn(c.TxnID)
 	return t != nil && t.State == txn.Committed
 }

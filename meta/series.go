@@ -55,7 +55,7 @@ func (s *State) abortLostOverwrites(wallMs int64) {
 			continue
 		}
 		for _, o := range t.Overwrites {
-			if x := s.book.Get(o.TxnID); x != nil && x.State == txn.Prepare && !s.IsAlive(x.Owner.BackendID) {
+			if x := s.Txn(o.TxnID); x != nil && x.State == txn.Prepare && !s.IsAlive(x.Owner.BackendID) {
 				_, _ = s.book.Abort(&txn.Abort{TxnID: x.ID, Owner: x.Owner, Reason: txn.ReasonDown, WallMs: wallMs}) // its owner may always abort it
 			}
 		}

@@ -12,6 +12,9 @@ import (
 // State is everything that the cluster agrees on. Build one with New or
 // Restore; change it with Apply alone.
 type State struct {
+	// BookReader is that of book.
+	*txn.BookReader
+
 	index        uint64
 	catalogIndex uint64
 	clusterID    string
@@ -92,13 +95,16 @@ func New() *State {
 		dbs: map[int64]*Database{}, dbNames: map[string]int64{}, tables: map[int64]*Table{}, names: map[tableName]int64{},
 		recycled: map[int64]*RecycledTable{}, places: map[int64]*partitionPlace{}, backends: map[int64]*Backend{},
 		frontends: map[string]*Frontend{}, users: map[string]*User{}, roles: systemRoles(), vars: map[string]string{}, config: map[string]string{},
-		views: map[tableName]*Table{}, found: map[int64][]uint64{}, answers: newAnswers(), requests: map[string]*requests{}, book: txn.NewBook(),
+		views: map[tableName]*Table{}, found: map[int64][]uint64{}, answers: newAnswers(), requests: map[string]*requests{},
 		routineLoads: map[int64]*RoutineLoad{}, resources: map[string]*Resource{}, policies: map[string]*StoragePolicy{},
 		droppedResources: map[string]*Resource{}, erasures: map[string][]int64{}, tablets: map[int64]int64{}, chunks: map[int64]tableChunks{},
 	}
+	s.setBook(txn.NewBook())
 	s.readLimits()
 	return s
 }
+
+func (s *State) setBook(b *txn.Book) { s.book, s.BookReader = b, &b.BookReader }
 
 // Index is the raft index of the last command applied.
 func (s *State) Index() uint64 { return s.index }

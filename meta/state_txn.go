@@ -7,9 +7,6 @@ import (
 	"dorisgo/meta/txn"
 )
 
-// Txn is a transaction by id, nil if it is unknown or forgotten.
-func (s *State) Txn(id int64) *txn.Txn { return s.book.Get(id) }
-
 // TxnGone reports whether a transaction was decided and no one needs anything of
 // it any more. What the metadata may have forgotten when they went back is gone once all
 // partitions are reconciled: what counts of it is published.
@@ -30,17 +27,6 @@ func (s *State) doubtful(t *txn.Txn) *txn.Txn {
 	open := *t
 	open.State, open.Reason, open.FinishMs = txn.Prepare, "", 0
 	return &open
-}
-
-// Txns are the records of a database (0: of all) by id, for SHOW: see txn.Txn.Loads.
-func (s *State) Txns(dbID int64) []*txn.Txn { return s.book.All(dbID) }
-
-// TxnRecords can be searched after the lock is released.
-func (s *State) TxnRecords() txn.Records { return s.book.Records() }
-
-// TxnsByLabel is txn.Book.AllByLabel.
-func (s *State) TxnsByLabel(dbID int64, label string) []*txn.Txn {
-	return s.book.AllByLabel(dbID, label)
 }
 
 // TxnScope names a transaction's table, a dropped one too. What is forgotten has no
@@ -71,17 +57,11 @@ func (s *State) UndecidedTxns() []*txn.Txn {
 	return slices.DeleteFunc(s.book.Undecided(), (*txn.Txn).Unnamed)
 }
 
-// Groups are the groups whose WAL a BE, dead or alive, has not released, by id.
-func (s *State) Groups(backendID int64) []*txn.Txn { return s.book.Groups(backendID) }
-
-// LostGroups are the groups whose loss no operator has acknowledged, by id.
-func (s *State) LostGroups() []*txn.Txn { return s.book.LostGroups() }
-
 // LostCount is the number of groups whose loss no operator has acknowledged. Those that have
 // neither database nor BE do not count: nothing waits for them, and CLEAN LABEL cannot name them.
 func (s *State) LostCount() int {
 	n := 0
-	for _, g := range s.book.LostGroups() {
+	for _, g := range s.LostGroups() {
 		if s.Database(g.DBID) != nil || s.backends[g.Owner.BackendID] != nil {
 			n++
 		}
@@ -98,9 +78,6 @@ func (s *State) GroupCount(backendID int64) int {
 	return s.book.GroupCount(backendID)
 }
 
-// TableGroups are the unreleased groups with WAL of a table, by id.
-func (s *State) TableGroups(tableID int64) []*txn.Txn { return s.book.TableGroups(tableID) }
-
 // EnoughPublished reports whether a committed transaction needs no more BEs than
 // those that it has and the given ones to become VISIBLE in its turn; true of one
 // that is not waiting.
@@ -113,62 +90,11 @@ func (s *State) Readable(t *txn.Txn, progress func(backendID int64, pc *txn.Part
 	return s.book.Readable(t, progress, placement{s})
 }
 
-// OpenGroups are the groups of a table, sync ones included, that are not
-// decided, by id.
-func (s *State) OpenGroups(tableID int64) []*txn.Txn { return s.book.OpenGroups(tableID) }
-
 // Awaited are the async groups that keep a transaction from committing, by id.
 func (s *State) Awaited(t *txn.Txn) []*txn.Txn { return s.book.Awaited(t.TableID, t.Barrier) }
 
-// PublishList are the committed transactions of a partition above a version, in
-// version order; complete is false if the log does not reach back that far.
-func (s *State) PublishList(partitionID, after int64) (list []*txn.Txn, complete bool) {
-	return s.book.PublishList(partitionID, after)
-}
-
-// DurableThrough is the version through which a BE reported a partition
-// durable.
-func (s *State) DurableThrough(partitionID, backendID int64) int64 {
-	return s.book.Durable(partitionID, backendID)
-}
-
-// GapFree is the version through which a replica holds every committed version.
-func (s *State) GapFree(partitionID, tabletID, backendID int64) int64 {
-	return s.book.GapFree(partitionID, tabletID, backendID)
-}
-
-// LogBase is the version after which a partition's publish log begins: a BE that
-// is behind it needs a clone.
-func (s *State) LogBase(partitionID int64) int64 { return s.book.LogBase(partitionID) }
-
-// BehindLog reports whether a BE is not known to have what a partition's publish
-// log does not reach any more.
-func (s *State) BehindLog(partitionID, backendID int64) bool {
-	return s.book.Behind(partitionID, backendID)
-}
-
-// FirstMissing is the first committed version that a replica lacks, 0 if it
-// lacks none.
-func (s *State) FirstMissing(partitionID, tabletID, backendID int64) int64 {
-	return s.book.Missing(partitionID, tabletID, backendID)
-}
-
-// Lacks reports whether a version is recorded as missing from a replica.
-func (s *State) Lacks(partitionID, tabletID, backendID, version int64) bool {
-	return s.book.Lacks(partitionID, tabletID, backendID, version)
-}
-
-// HasMissing reports whether any replica of a partition lacks a committed version.
-func (s *State) HasMissing(partitionID int64) bool { return s.book.HasMissing(partitionID) }
-
 // AnyMissing reports whether a replica on a live backend lacks a committed version.
 func (s *State) AnyMissing() bool { return s.book.AnyMissing(s.IsAlive) }
-
-// PublishLogBytes estimates the memory of all publish logs.
-func (s *State) PublishLogBytes() int64 { return s.book.LoggedBytes() }
-
-// Clock is the FSM's time in milliseconds.
-func (s *State) Clock() int64 { return s.book.Clock() }
 
 // NextDeadline is the FSM time at which something is due that only a tick does:
 // the end of a transaction or label, of a group's lifetime, or of what was dropped. ok
@@ -189,11 +115,11 @@ func (s *State) NextDeadline() (ms int64, ok bool) {
 	}
 	for _, r := range s.resources {
 		if r.Ownership == FolderOwned && len(r.ErasedAt) > 0 { // the clock must run, but the exact time does not matter
-			take(s.book.Clock() + ErasedGrace.Milliseconds())
+			take(s.Clock() + ErasedGrace.Milliseconds())
 		}
 	}
 	for range s.agingDeletes { // likewise
-		take(s.book.Clock() + txn.DeleteKeepMs)
+		take(s.Clock() + txn.DeleteKeepMs)
 		break
 	}
 	keep := s.trashMs()
@@ -203,8 +129,8 @@ func (s *State) NextDeadline() (ms int64, ok bool) {
 	for _, r := range s.recycled {
 		if !r.Erased {
 			take(r.DroppedFSM + keep)
-		} else if len(s.book.TableGroups(r.Table.ID)) == 0 {
-			take(s.book.Clock())
+		} else if len(s.TableGroups(r.Table.ID)) == 0 {
+			take(s.Clock())
 		}
 	}
 	return ms, ok

@@ -35,9 +35,6 @@ func (s *State) TakenTokens(t *txn.Txn, c *txn.Claim) []txn.Holder {
 	return s.book.Taken(t, c, placement{s})
 }
 
-// Removals tells which rows of taken derived tokens a table may have lost.
-func (s *State) Removals(tableID int64) []*txn.Removal { return s.book.Removals(tableID) }
-
 // Deletion is the encoded predicate of a DELETE. An empty one matches all rows.
 type Deletion struct {
 	TableID   int64
@@ -102,19 +99,3 @@ func joinedSpans(parts ...*Partition) (spans []txn.Span) {
 	}
 	return spans
 }
-
-// TokenHeldBy are the commits that have a token's key in a table, oldest first.
-func (s *State) TokenHeldBy(tableID int64, key uint64) []*txn.Held {
-	return s.book.HeldBy(tableID, key)
-}
-
-// MayHoldTokens are the undecided transactions of a table that may yet commit a token, by id.
-func (s *State) MayHoldTokens(tableID int64) []*txn.Txn { return s.book.MayHoldTokens(tableID) }
-
-// TokenCount is the number of tokens that the cluster remembers, and of those that came
-// with different rows.
-func (s *State) TokenCount() (all, reused int) { return s.book.TokenCount() }
-
-// Unshown is nil once readers see all loads of t. Until then it is t, or a transaction that has
-// the rows of a load which t left out as a repeat.
-func (s *State) Unshown(t *txn.Txn) *txn.Txn { return s.book.Unshown(t) }

@@ -74,7 +74,7 @@ var ErrYields = doriserr.New(doriserr.Blocked, "the group is left to its other h
 // MayTakeOver is Blocked if the leader should not propose c for a holder that has been asking for
 // so long. It keeps two holders from undoing each other's work, and safety does not depend on it.
 func (s *State) MayTakeOver(c *TakeOver, waited time.Duration) error {
-	t := s.book.Get(c.TxnID)
+	t := s.Txn(c.TxnID)
 	if t == nil || !t.Witnessed() || !t.State.Undecided() {
 		return nil
 	}
@@ -105,5 +105,5 @@ func (s *State) AwaitedBackend(t *txn.Txn) (dead *Backend) {
 
 // neededWALs counts the Groups of a BE that cannot do without it.
 func (s *State) neededWALs(backendID int64) int {
-	return len(slices.DeleteFunc(s.book.Groups(backendID), func(g *txn.Txn) bool { return g.Spares(backendID) }))
+	return len(slices.DeleteFunc(s.Groups(backendID), func(g *txn.Txn) bool { return g.Spares(backendID) }))
 }

@@ -101,7 +101,7 @@ var mutations = []mutation{
 	{"members: a client's label needs a begin", "meta/txn/members.go", ` && label == Member{RequestID: request, Source: source}.Label()`, ``, "test/sim", "TestMembersAreSeparateTransactions"},
 	{"drafts: a changed table refuses a draft", "meta/commit_draft.go", `table.ModIndex != d.TableIndex`, `false`, "meta", "TestARefusedDraftChangesNothing"},
 	{"begun-ahead: a refused name ends the transaction", "meta/commit_ahead.go", `s.book.Discard(t)`, ``, "meta", "TestARefusedNameEndsTheTransaction"},
-	{"begun-ahead: a request has one transaction", "meta/txn/ahead.go", `b.ByRequest(n.RequestID) != nil`, `false`, "meta", "TestARefusedNameEndsTheTransaction"},
+	{"begun-ahead: a request has one transaction", "meta/txn/ahead.go", `b.TxnByRequest(n.RequestID) != nil`, `false`, "meta", "TestARefusedNameEndsTheTransaction"},
 
 	{"statements-once: a statement is of its frontend's present incarnation", "meta/requests.go", `fe.BootEpoch != c.BootEpoch`, `false`, "fe", "TestUnknownEnds"},
 	{"statements-once: which an older one does not replace", "meta/command_frontend.go", `if old != nil && old.BootEpoch > 0 && fe.BootEpoch <= old.BootEpoch {`, `if false {`, "fe", "TestALateRegistration"},

@@ -25,7 +25,7 @@ type Abort struct {
 // its commit. On errors the transaction, if it is known, is returned beside the
 // error.
 func (b *Book) Abort(r *Abort) (*Txn, error) {
-	t := b.Get(r.TxnID)
+	t := b.Txn(r.TxnID)
 	if t == nil {
 		return nil, notFound(r.TxnID)
 	}

@@ -42,7 +42,7 @@ type Naming struct {
 
 // Name gives an unnamed transaction to a load, as if that had begun it now.
 func (b *Book) Name(t *Txn, n *Naming, wallMs int64, lim *Limits) error {
-	if b.ByRequest(n.RequestID) != nil {
+	if b.TxnByRequest(n.RequestID) != nil {
 		return doriserr.New(doriserr.Conflict, "the load has a transaction already")
 	}
 	if _, err := b.mayBegin(&Begin{DBID: t.DBID, Label: n.Label}, lim); err != nil {

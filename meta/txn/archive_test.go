@@ -150,7 +150,7 @@ func TestALabelStaysWithItsSettledTransaction(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := b.ByLabel(1, "l"); got == nil || got.ID != 2 || !b.archive.has(2) || len(b.AllByLabel(1, "l")) != 2 {
+	if got := b.ByLabel(1, "l"); got == nil || got.ID != 2 || !b.archive.has(2) || len(b.TxnsByLabel(1, "l")) != 2 {
 		t.Errorf("the label finds %+v", got)
 	}
 }
@@ -175,7 +175,7 @@ func TestPackedTransactionsRefuseTheirRepeats(t *testing.T) {
 	if err := b.admitDraft(draft(2, member(9)), 1, &lim); err != nil {
 		t.Errorf("a new draft is refused: %v", err)
 	}
-	if got := b.Get(2); got == nil || got.RequestID != member(2).RequestID {
+	if got := b.Txn(2); got == nil || got.RequestID != member(2).RequestID {
 		t.Errorf("the second member is %+v", got)
 	}
 	if b.Gone(1) || b.Gone(3) {

@@ -31,7 +31,7 @@ type Begin struct {
 // returned beside the error. What depends on the catalog (table, schema,
 // backend) is checked by the caller.
 func (b *Book) Begin(r *Begin, lim *Limits) (*Txn, error) {
-	if t := b.ByRequest(r.RequestID); t != nil {
+	if t := b.TxnByRequest(r.RequestID); t != nil {
 		return b.BeginAgain(t, r.TimeoutMs)
 	}
 	if t, err := b.mayBegin(r, lim); err != nil {

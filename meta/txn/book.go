@@ -8,7 +8,11 @@ import (
 
 // Book is every transaction, label, group record and partition version. All
 // methods cost what they touch, not what the Book holds, unless said otherwise.
-type Book struct {
+type Book struct{ BookReader }
+
+// BookReader has a Book's data, and those of its methods that change nothing and whose answers hold without a look at
+// the catalog. meta.State offers them as its own.
+type BookReader struct {
 	// clock is the FSM's: the sum of leaders' monotonic ticks, milliseconds.
 	clock int64
 	// term and termMs are the term of the last tick and the time ticked in it.
@@ -136,12 +140,12 @@ func DefaultLimits() Limits {
 
 // NewBook is an empty Book whose first transaction id is 1.
 func NewBook() *Book {
-	b := &Book{
+	b := &Book{BookReader{
 		nextID: 1, archive: newArchive(), txns: map[int64]*Txn{}, requests: map[[16]byte]int64{}, dbs: map[int64]*dbBook{},
 		undecided: map[int64]struct{}{}, committed: map[int64]struct{}{}, groups: map[int64]map[int64]struct{}{},
 		open: map[tableBackend][]int64{}, pins: map[int64]pin{}, parts: map[int64]*partition{}, leases: map[int64]struct{}{},
 		inWAL: map[int64]map[int64]struct{}{}, drafts: map[int64]int64{}, lacking: map[*partition]struct{}{},
-	}
+	}}
 	for kind := range b.held {
 		b.held[kind].of = map[int64]*window{}
 	}
@@ -149,13 +153,13 @@ func NewBook() *Book {
 }
 
 // Clock is the FSM's time in milliseconds.
-func (b *Book) Clock() int64 { return b.clock }
+func (b *BookReader) Clock() int64 { return b.clock }
 
-// NextID is the id of the next transaction.
-func (b *Book) NextID() int64 { return b.nextID }
+// NextTxnID is the id of the next transaction.
+func (b *BookReader) NextTxnID() int64 { return b.nextID }
 
-// Get is a transaction by id, nil if it is unknown or forgotten. The id of a draft finds the record of its commit.
-func (b *Book) Get(id int64) *Txn {
+// Txn is a transaction by id, nil if it is unknown or forgotten. The id of a draft finds the record of its commit.
+func (b *BookReader) Txn(id int64) *Txn {
 	t := b.record(id)
 	if !IsDraftID(id) && (t == nil || len(t.Members) > 0) {
 		if t = b.recordOf(id); t != nil {
@@ -169,7 +173,7 @@ func (b *Book) Get(id int64) *Txn {
 }
 
 // record is what the Book keeps under the id of a transaction or of a draft, or nil.
-func (b *Book) record(id int64) *Txn {
+func (b *BookReader) record(id int64) *Txn {
 	switch {
 	case !IsDraftID(id):
 		return b.find(id)
@@ -180,7 +184,7 @@ func (b *Book) record(id int64) *Txn {
 }
 
 // find is the record under a transaction's id, or nil.
-func (b *Book) find(id int64) *Txn {
+func (b *BookReader) find(id int64) *Txn {
 	if t := b.txns[id]; t != nil {
 		return t
 	}
@@ -228,8 +232,8 @@ func (b *Book) recordByLabel(dbID int64, label string) *Txn {
 	return nil
 }
 
-// AllByLabel are the records of a database that have a label, in id order. It walks those that are not settled.
-func (b *Book) AllByLabel(dbID int64, label string) []*Txn {
+// TxnsByLabel are the records of a database that have a label, in id order. It walks those that are not settled.
+func (b *BookReader) TxnsByLabel(dbID int64, label string) []*Txn {
 	all := b.archive.byLabel(dbID, label)
 	for _, t := range b.txns {
 		if t.Label == label && t.DBID == dbID && !t.Forgotten && !t.Unnamed() {
@@ -240,24 +244,24 @@ func (b *Book) AllByLabel(dbID int64, label string) []*Txn {
 	return all
 }
 
-// ByRequest is the transaction that a request began, nil if there is none.
-func (b *Book) ByRequest(id [16]byte) *Txn {
+// TxnByRequest is the transaction that a request began, nil if there is none.
+func (b *BookReader) TxnByRequest(id [16]byte) *Txn {
 	if begun := b.begunBy(id); begun != 0 {
-		return b.Get(begun)
+		return b.Txn(begun)
 	}
 	return nil
 }
 
-func (b *Book) begunBy(request [16]byte) int64 {
+func (b *BookReader) begunBy(request [16]byte) int64 {
 	if id := b.requests[request]; id != 0 {
 		return id
 	}
 	return b.archive.byRequest(request)
 }
 
-// All are the records of a database (0: of all) in id order: see Txn.Loads. It unpacks all of them, unlike Records.
-func (b *Book) All(dbID int64) []*Txn {
-	return slices.Collect(b.Records().Where(func(h Head) bool { return dbID == 0 || h.DBID == dbID }))
+// Txns are the records of a database (0: of all) in id order: see Txn.Loads. It unpacks all of them, unlike TxnRecords.
+func (b *BookReader) Txns(dbID int64) []*Txn {
+	return slices.Collect(b.TxnRecords().Where(func(h Head) bool { return dbID == 0 || h.DBID == dbID }))
 }
 
 // Committed are the records that wait to become VISIBLE, in id order.
@@ -267,7 +271,7 @@ func (b *Book) Committed() []*Txn { return b.sorted(maps.Keys(b.committed)) }
 func (b *Book) Undecided() []*Txn { return b.sorted(maps.Keys(b.undecided)) }
 
 // Groups are the groups whose WAL a backend has not released, in id order.
-func (b *Book) Groups(backendID int64) []*Txn { return b.sorted(maps.Keys(b.groups[backendID])) }
+func (b *BookReader) Groups(backendID int64) []*Txn { return b.sorted(maps.Keys(b.groups[backendID])) }
 
 // Held are the Groups of a backend, and the unreleased ones whose copy there is gone, in id
 // order. It walks all unreleased groups.
@@ -280,15 +284,17 @@ func (b *Book) GroupCount(backendID int64) int { return len(b.groups[backendID])
 
 // LostGroups are the groups whose loss no operator has acknowledged, those of dropped
 // backends included, in id order. It walks all unreleased groups.
-func (b *Book) LostGroups() []*Txn { return b.unreleased(func(t *Txn) bool { return t.Group.Lost }) }
+func (b *BookReader) LostGroups() []*Txn {
+	return b.unreleased(func(t *Txn) bool { return t.Group.Lost })
+}
 
 // TableGroups are the unreleased groups with WAL of a table over all backends,
 // in id order. It walks all unreleased groups.
-func (b *Book) TableGroups(tableID int64) []*Txn {
+func (b *BookReader) TableGroups(tableID int64) []*Txn {
 	return b.unreleased(func(t *Txn) bool { return t.TableID == tableID })
 }
 
-func (b *Book) unreleased(which func(*Txn) bool) []*Txn {
+func (b *BookReader) unreleased(which func(*Txn) bool) []*Txn {
 	var ids []int64
 	for _, set := range b.groups {
 		for id := range set {
@@ -302,7 +308,7 @@ func (b *Book) unreleased(which func(*Txn) bool) []*Txn {
 
 // OpenGroups are the PREPARE groups of a table, sync ones included, in id
 // order. It walks the tables and backends with open groups.
-func (b *Book) OpenGroups(tableID int64) []*Txn {
+func (b *BookReader) OpenGroups(tableID int64) []*Txn {
 	var ids []int64
 	for k, open := range b.open {
 		if k.table == tableID {
@@ -321,7 +327,7 @@ func (b *Book) Running(dbID int64) int {
 	return 0
 }
 
-func (b *Book) sorted(ids iter.Seq[int64]) []*Txn {
+func (b *BookReader) sorted(ids iter.Seq[int64]) []*Txn {
 	keys := slices.Sorted(ids)
 	out := make([]*Txn, len(keys))
 	for i, id := range keys {

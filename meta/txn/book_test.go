@@ -123,7 +123,7 @@ func TestAReplicaWithAnOlderHoleDoesNotCount(t *testing.T) {
 	if err := d.ReportWritten(1, 100, 1, 3, [16]byte{9}, 0, d.place); err != nil || d.GapFree(100, 1, 3) != 2 {
 		t.Errorf("the late write does not count: %v", err)
 	}
-	d.commit(d.Get(2), rows(100, 1, 3))
+	d.commit(d.Txn(2), rows(100, 1, 3))
 	if got := d.GapFree(100, 1, 2); got != 2 {
 		t.Errorf("replica 2 is gap-free through %d, want 2", got)
 	}
@@ -154,7 +154,7 @@ func TestVersionsBecomeVisibleInOrder(t *testing.T) {
 	}
 	d.publish(first, 1)
 	for _, x := range []*Txn{first, second, third} {
-		if got := d.Get(x.ID).State; got != Visible {
+		if got := d.Txn(x.ID).State; got != Visible {
 			t.Errorf("transaction %d is %s, want VISIBLE", x.ID, got)
 		}
 	}
@@ -168,7 +168,7 @@ func TestADroppedPartitionIsVoid(t *testing.T) {
 	d.publish(both, 1)
 	delete(d.place.epochs, 100)
 	d.DropPartition(100, 9, d.place)
-	if a, b := d.Get(stuck.ID).State, d.Get(both.ID).State; a != Visible || b != Visible {
+	if a, b := d.Txn(stuck.ID).State, d.Txn(both.ID).State; a != Visible || b != Visible {
 		t.Errorf("%s and %s after the drop, want both VISIBLE", a, b)
 	}
 	if v, _, _, _ := d.Versions(200); v != 2 {
@@ -210,7 +210,7 @@ func TestAGroupLabelLivesUntilItsWALIsGone(t *testing.T) {
 	if n := d.CleanLabel(1, "", &d.lim); n != 0 {
 		t.Errorf("CLEAN LABEL found %d after everything expired", n)
 	}
-	if d.Get(g.ID) == nil || d.ByLabel(1, "group_commit_1") == nil {
+	if d.Txn(g.ID) == nil || d.ByLabel(1, "group_commit_1") == nil {
 		t.Fatal("the group is forgotten while its WAL exists")
 	}
 	if n := d.Release(1, []int64{g.ID}); n != 1 {
@@ -220,7 +220,7 @@ func TestAGroupLabelLivesUntilItsWALIsGone(t *testing.T) {
 		t.Error("a released label is forgotten before its time")
 	}
 	d.tick(43200 * 1000)
-	if d.Get(g.ID) != nil {
+	if d.Txn(g.ID) != nil {
 		t.Error("a released label does not age")
 	}
 }
@@ -255,12 +255,12 @@ func TestServersLabelsPushOutNoClients(t *testing.T) {
 			if d.ByLabel(1, "mine") != mine {
 				t.Error("the client's label is free again")
 			}
-			if n := len(d.All(0)); n > 12 {
+			if n := len(d.Txns(0)); n > 12 {
 				t.Errorf("%d transactions are remembered, with a limit of 10 for servers' labels", n)
 			}
 			d.Book = restored(t, d.Book)
 			d.tick(d.lim.LabelKeepMs)
-			if n := len(d.All(0)); n != 0 {
+			if n := len(d.Txns(0)); n != 0 {
 				t.Errorf("%d transactions are remembered for ever", n)
 			}
 		})
@@ -283,7 +283,7 @@ func restored(t *testing.T, b *Book) *Book {
 func TestThePublishListOutlivesTheLabel(t *testing.T) {
 	d := newDesk(t, 1, 2, 3)
 	x := d.publish(d.commit(d.begin("x", nil), rows(100, 1, 2, 3)), 1, 2)
-	if d.CleanLabel(1, "x", &d.lim) != 1 || d.Get(x.ID) != nil || d.ByLabel(1, "x") != nil {
+	if d.CleanLabel(1, "x", &d.lim) != 1 || d.Txn(x.ID) != nil || d.ByLabel(1, "x") != nil {
 		t.Fatal("CLEAN LABEL does not forget a visible transaction")
 	}
 	list, complete := d.PublishList(100, 1)
@@ -308,7 +308,7 @@ func TestADurableTransactionKeepsItsLabelOnly(t *testing.T) {
 	d := newDesk(t, 1, 2, 3)
 	x := d.publish(d.commit(d.begin("x", nil), rows(100, 1, 2, 3)), 1, 2, 3)
 	for _, be := range []int64{1, 2, 3} {
-		if len(d.Get(x.ID).Partitions) != 1 {
+		if len(d.Txn(x.ID).Partitions) != 1 {
 			t.Fatalf("the publish list is gone before backend %d has it durably", be)
 		}
 		d.ReportDurable(be, 100, 2)
@@ -344,13 +344,13 @@ func TestTexts(t *testing.T) {
 	d.wantError(err, doriserr.TxnNotFound, "transaction [99] not found")
 	_, err = d.Abort(&Abort{TxnID: 3})
 	d.wantError(err, doriserr.TxnState, "may hold acknowledged rows")
-	d.commit(d.Get(1), nil)
+	d.commit(d.Txn(1), nil)
 	_, err = d.Abort(&Abort{TxnID: 1})
 	d.wantError(err, doriserr.TxnState, "transaction [1] is already VISIBLE, could not abort.")
 	if _, err := d.Abort(&Abort{TxnID: 2, Reason: "why"}); err != nil {
 		t.Fatal(err)
 	}
-	_, err = d.tryCommit(d.Get(2), nil)
+	_, err = d.tryCommit(d.Txn(2), nil)
 	d.wantError(err, doriserr.TxnState, "transaction [2] is already aborted. abort reason: why")
 }
 
@@ -358,7 +358,7 @@ func TestAbortedLabelsAreFreeAtOnce(t *testing.T) {
 	d := newDesk(t, 1)
 	x := d.begin("l", nil)
 	d.tick(5000)
-	if got := d.Get(x.ID); got.State != Aborted || got.Reason != ReasonTimeout {
+	if got := d.Txn(x.ID); got.State != Aborted || got.Reason != ReasonTimeout {
 		t.Fatalf("%s, %q after its time", got.State, got.Reason)
 	}
 	again := d.begin("l", nil)
@@ -366,7 +366,7 @@ func TestAbortedLabelsAreFreeAtOnce(t *testing.T) {
 		t.Error("the label finds the aborted transaction")
 	}
 	d.CleanLabel(1, "l", &d.lim)
-	if d.ByLabel(1, "l") == nil || d.Get(x.ID) != nil {
+	if d.ByLabel(1, "l") == nil || d.Txn(x.ID) != nil {
 		t.Error("CLEAN LABEL took the running transaction's label, or left the aborted one")
 	}
 }
@@ -377,7 +377,7 @@ func TestANewLeaderGivesGrace(t *testing.T) {
 	d.tick(10_000)
 	x := d.begin("l", nil)
 	d.Tick(4999, 2, 0, &d.lim)
-	if d.Get(x.ID).State != Prepare {
+	if d.Txn(x.ID).State != Prepare {
 		t.Error("expired in the grace period")
 	}
 	d.Tick(100_000, 1, 0, &d.lim)
@@ -385,7 +385,7 @@ func TestANewLeaderGivesGrace(t *testing.T) {
 		t.Errorf("a tick of an older term counts: clock %d", d.Clock())
 	}
 	d.Tick(1, 2, 0, &d.lim)
-	if d.Get(x.ID).State != Aborted {
+	if d.Txn(x.ID).State != Aborted {
 		t.Error("not expired after the grace period")
 	}
 }
@@ -397,16 +397,16 @@ func TestALostGroupStaysUntilAnOperatorReleasesIt(t *testing.T) {
 	found := d.begin("group_commit_2", &GroupRecord{Async: true})
 	done := d.commit(d.begin("group_commit_3", &GroupRecord{Async: true}), nil)
 	d.ReportWALs(1, FoundWALs{TxnIDs: []int64{found.ID}, Had: true}, 0)
-	if g := d.Get(lost.ID); !g.Group.Lost || g.State != Prepare || d.GroupCount(1) != 2 {
+	if g := d.Txn(lost.ID); !g.Group.Lost || g.State != Prepare || d.GroupCount(1) != 2 {
 		t.Fatalf("lost group %+v, %d outstanding", g.Group, d.GroupCount(1))
 	}
-	if !d.Get(done.ID).Group.Released {
+	if !d.Txn(done.ID).Group.Released {
 		t.Error("a decided group without WAL is not released")
 	}
 	_, err := d.ReleaseLost(found.ID, 0)
 	d.wantError(err, doriserr.TxnState, "not lost")
 	d.ReportWALs(1, FoundWALs{TxnIDs: []int64{lost.ID, found.ID}, Had: true}, 0)
-	if d.Get(lost.ID).Group.Lost {
+	if d.Txn(lost.ID).Group.Lost {
 		t.Error("a WAL that turned up again is still lost")
 	}
 	d.ReportWALs(1, FoundWALs{TxnIDs: []int64{found.ID}, Had: true}, 0)
@@ -421,11 +421,11 @@ func TestAGroupWithoutAFileIsAbortedAfterARestart(t *testing.T) {
 	d := newDesk(t, 1)
 	g := d.begin("group_commit_1", &GroupRecord{Async: true})
 	d.EndOwner(1, 2, ReasonRestart, 0)
-	if d.Get(g.ID).State != Prepare {
+	if d.Txn(g.ID).State != Prepare {
 		t.Fatal("a restart alone aborted a group with WAL")
 	}
 	d.ReportWALs(1, FoundWALs{}, 0)
-	if x := d.Get(g.ID); x.State != Aborted || !x.Group.Released || d.GroupCount(1) != 0 {
+	if x := d.Txn(g.ID); x.State != Aborted || !x.Group.Released || d.GroupCount(1) != 0 {
 		t.Errorf("%s, %+v", x.State, x.Group)
 	}
 }
@@ -492,7 +492,7 @@ func TestOddCommitsAreRefused(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, committed, _, _ := d.Versions(100); committed != 1 || d.Get(x.ID).State != Prepare {
+	if _, committed, _, _ := d.Versions(100); committed != 1 || d.Txn(x.ID).State != Prepare {
 		t.Error("a refused commit left a trace")
 	}
 }

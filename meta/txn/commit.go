@@ -82,7 +82,7 @@ type CommitPlacement interface {
 // a partition of them is gone the commit is refused and the transaction may
 // still be aborted.
 func (b *Book) Commit(r *Commit, place CommitPlacement) (*Txn, error) {
-	t := b.Get(r.TxnID)
+	t := b.Txn(r.TxnID)
 	if t == nil {
 		return nil, notFound(r.TxnID)
 	}

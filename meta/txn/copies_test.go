@@ -20,7 +20,7 @@ func (d *desk) witnessed(witness int64) *Txn {
 func (d *desk) step(id int64, step string) (err error) {
 	verb, who, _ := strings.Cut(step, " ")
 	be, _ := strconv.ParseInt(who, 10, 64)
-	owner := Owner{BackendID: be, OwnerEpoch: d.Get(id).Owner.OwnerEpoch}
+	owner := Owner{BackendID: be, OwnerEpoch: d.Txn(id).Owner.OwnerEpoch}
 	switch verb {
 	case "take", "spoiled":
 		_, err = d.TakeOver(&TakeOver{TxnID: id, BackendID: be, BootEpoch: 1, Attempt: true, Spoiled: verb == "spoiled", WallMs: be})
@@ -50,7 +50,7 @@ func (d *desk) step(id int64, step string) (err error) {
 
 // describe is a group's state, owner and copies, and the backends that list it.
 func (d *desk) describe(id int64) string {
-	t := d.Get(id)
+	t := d.Txn(id)
 	words := []string{t.State.String(), fmt.Sprintf("of %d/%d", t.Owner.BackendID, t.Owner.OwnerEpoch)}
 	for _, c := range t.Group.Copies {
 		words = append(words, c.State.String())
@@ -152,7 +152,7 @@ func TestBury(t *testing.T) {
 	d.Book = restored(t, d.Book)
 	_, err = d.Begin(late, &d.lim)
 	d.wantError(err, doriserr.TxnState, "was closed")
-	if d.tick(d.lim.LabelKeepMs); d.Get(buried.ID) != nil {
+	if d.tick(d.lim.LabelKeepMs); d.Txn(buried.ID) != nil {
 		t.Error("a buried label stays for ever")
 	}
 }

@@ -4,10 +4,10 @@ import "maps"
 
 // NewCopy returns an empty Book for reading, which CopyPartition and CopyOpen fill. It then shares nothing that changes.
 func NewCopy(partitions int) *Book {
-	return &Book{
+	return &Book{BookReader{
 		archive: newArchive(), txns: map[int64]*Txn{}, groups: map[int64]map[int64]struct{}{},
 		parts: make(map[int64]*partition, partitions), lacking: map[*partition]struct{}{},
-	}
+	}}
 }
 
 // CopyOpen takes the transactions that are not finished, and the unreleased groups.

@@ -107,7 +107,7 @@ func TestALossOutlivesRestartsAndOtherTables(t *testing.T) {
 	d.ReportWALs(1, FoundWALs{Had: true}, 0)
 	d.ReleaseDropped(8, 0, func(int64) bool { return true })
 	d.is("lost groups", ids(d.LostGroups()), []int64{g.ID})
-	d.is("status", d.Get(g.ID).Status(), "LOST")
+	d.is("status", d.Txn(g.ID).Status(), "LOST")
 }
 
 // A second release would queue the label twice.

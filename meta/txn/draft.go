@@ -65,7 +65,7 @@ func CheckFence(first, fence int64) error {
 func (t *Txn) WrittenAs() int64 { return cmp.Or(t.DraftID, t.ID) }
 
 // ForgottenBefore is a time of the FSM's clock. The Book knows every request whose transaction ended then or later.
-func (b *Book) ForgottenBefore() int64 { return b.forgottenBefore }
+func (b *BookReader) ForgottenBefore() int64 { return b.forgottenBefore }
 
 // noteForgotten keeps a late copy of a draft from storing the rows of a forgotten request again.
 func (b *Book) noteForgotten(t *Txn, lim *Limits) {

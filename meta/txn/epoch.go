@@ -41,7 +41,7 @@ type Reconciling struct {
 }
 
 // Reconciling are the partitions that wait for Reconcile, by id.
-func (b *Book) Reconciling() (out []Reconciling) {
+func (b *BookReader) Reconciling() (out []Reconciling) {
 	if b.unreconciled == 0 {
 		return nil
 	}
@@ -55,7 +55,7 @@ func (b *Book) Reconciling() (out []Reconciling) {
 }
 
 // IsReconciling reports whether a partition waits for Reconcile.
-func (b *Book) IsReconciling(partitionID int64) bool {
+func (b *BookReader) IsReconciling(partitionID int64) bool {
 	return b.unreconciled > 0 && b.part(partitionID) != nil && b.part(partitionID).reconciling > 0
 }
 

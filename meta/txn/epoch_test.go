@@ -37,14 +37,14 @@ func TestAPartitionIsReconciled(t *testing.T) {
 	if got := d.Reconciling()[0]; got.Through != 5 {
 		t.Errorf("of partition 100 the versions through %d count", got.Through)
 	}
-	_, err := d.tryCommit(d.Get(1000), rows(100, 1, 2, 3))
+	_, err := d.tryCommit(d.Txn(1000), rows(100, 1, 2, 3))
 	d.wantError(err, doriserr.NotAdmitted, "partition 100 takes rows again")
 
 	d.Decided([]int64{group.ID, ended.ID, 999}, 7)
-	if got := d.Get(ended.ID); got.Status() != "VISIBLE" {
+	if got := d.Txn(ended.ID); got.Status() != "VISIBLE" {
 		t.Errorf("what was aborted since the copy, and published before, is %s", got.Status())
 	}
-	if got := d.Get(group.ID); got.Status() != "VISIBLE" || !got.HasWAL() {
+	if got := d.Txn(group.ID); got.Status() != "VISIBLE" || !got.HasWAL() {
 		t.Errorf("the group is %s, has a WAL: %t", got.Status(), got.HasWAL())
 	}
 	d.publish(last, 1, 2)
@@ -54,16 +54,16 @@ func TestAPartitionIsReconciled(t *testing.T) {
 			t.Errorf("%s are being reconciled, want %s", got, want)
 		}
 	}
-	if got := d.Get(last.ID); len(got.Partitions) > 0 {
+	if got := d.Txn(last.ID); len(got.Partitions) > 0 {
 		t.Errorf("the publish list of what is reconciled stays: %v", got.Partitions)
 	}
-	if complete, behind := d.GapFree(100, 1, 1), d.Missing(100, 1, 3); complete != 2+versionLeap || behind != 2 {
+	if complete, behind := d.GapFree(100, 1, 1), d.FirstMissing(100, 1, 3); complete != 2+versionLeap || behind != 2 {
 		t.Errorf("a whole replica has all through %d, the other one lacks version %d", complete, behind)
 	}
-	if d.Behind(100, 1) || !d.Behind(100, 3) {
-		t.Errorf("backend 1 is behind the publish log: %t, backend 3: %t", d.Behind(100, 1), d.Behind(100, 3))
+	if d.BehindLog(100, 1) || !d.BehindLog(100, 3) {
+		t.Errorf("backend 1 is behind the publish log: %t, backend 3: %t", d.BehindLog(100, 1), d.BehindLog(100, 3))
 	}
-	if got := d.commit(d.Get(1000), rows(100, 1, 2)); got.Version(100) != 3+versionLeap {
+	if got := d.commit(d.Txn(1000), rows(100, 1, 2)); got.Version(100) != 3+versionLeap {
 		t.Errorf("the next version is %d", got.Version(100))
 	}
 }

@@ -83,7 +83,7 @@ func (b *Book) Image() *Image {
 		Clock: b.clock, Term: b.term, TermMs: b.termMs, NextID: b.nextID, ForgottenBefore: b.forgottenBefore,
 		Partitions: make([]PartitionImage, 0, len(b.parts)),
 	}
-	records := b.Records()
+	records := b.TxnRecords()
 	img.Txns, img.segments = records.open, records.segments
 	for id, d := range b.dbs {
 		for _, q := range d.queues() {

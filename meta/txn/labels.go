@@ -40,7 +40,7 @@ func (b *Book) CleanLabel(dbID int64, label string, lim *Limits) int {
 	if d == nil {
 		return b.cleanUsedLabel(dbID, label)
 	}
-	n, named := 0, b.AllByLabel(dbID, label)
+	n, named := 0, b.TxnsByLabel(dbID, label)
 	for _, q := range d.queues() {
 		q.entries = slices.DeleteFunc(slices.Clone(q.entries), func(f finished) bool {
 			if label != "" && !slices.ContainsFunc(named, func(t *Txn) bool { return t.ID == f.txnID }) {

@@ -117,7 +117,7 @@ func (t *Txn) member(i int) *Txn {
 
 // recordOf returns the only record that can have a member with this id, or nil. A short search
 // spares an index with an entry for each member.
-func (b *Book) recordOf(id int64) *Txn {
+func (b *BookReader) recordOf(id int64) *Txn {
 	if len(b.drafts)+b.archive.drafts == 0 || id >= b.nextID {
 		return nil
 	}
@@ -137,7 +137,7 @@ func (b *Book) memberByLabel(dbID int64, label string) *Txn {
 	if !ok {
 		return nil
 	}
-	if t := b.ByRequest(id); t != nil && t.DBID == dbID && t.Label == label && t.DraftID != 0 && t.Group == nil {
+	if t := b.TxnByRequest(id); t != nil && t.DBID == dbID && t.Label == label && t.DraftID != 0 && t.Group == nil {
 		return t
 	}
 	return nil

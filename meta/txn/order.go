@@ -135,7 +135,7 @@ func (b *Book) rank(t *Txn, r *Commit) {
 			pc.CountsAs = FirstVersion
 		}
 		if r.KeepDeletes {
-			pc.Forget = b.Forgotten(pc.PartitionID)
+			pc.Forget = b.ForgottenDeletes(pc.PartitionID)
 		}
 	}
 }
@@ -178,11 +178,13 @@ func (b *Book) LowestRank(tableID, partitionID, committed int64) int64 {
 			committed = min(committed, v)
 		}
 	}
-	return max(committed, b.Forgotten(partitionID))
+	return max(committed, b.ForgottenDeletes(partitionID))
 }
 
-// Forgotten is Deletes.Forgotten of a partition, which must exist.
-func (b *Book) Forgotten(partitionID int64) int64 { return b.part(partitionID).deletes.Forgotten }
+// ForgottenDeletes is the version through which the deletes of a partition, which must exist, keep no row out.
+func (b *BookReader) ForgottenDeletes(partitionID int64) int64 {
+	return b.part(partitionID).deletes.Forgotten
+}
 
 // ForgetDeletes records what replicas forgot before the metadata went back: some of
 // them may have removed those deletes already.

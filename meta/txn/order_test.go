@@ -77,7 +77,7 @@ func TestLeases(t *testing.T) {
 	d.wantError(errOf(d.tryCommit(d.begin("load", nil), rows(100, 1))), doriserr.Blocked, "another statement")
 	d.tick(1000)
 	d.is("renewed until", d.must(d.Begin(begin, &d.lim)).DeadlineFSM, 6000)
-	d.is("never shortened", d.must(d.BeginAgain(d.Get(lease.ID), 1)).DeadlineFSM, 6000)
+	d.is("never shortened", d.must(d.BeginAgain(d.Txn(lease.ID), 1)).DeadlineFSM, 6000)
 
 	// It waited for the groups before it when it began.
 	d.must(d.Begin(&Begin{DBID: 1, TableID: 8, Label: "group_commit_1", Owner: Owner{BackendID: 1}, Group: &GroupRecord{Async: true, LifeMs: 500}}, &d.lim))

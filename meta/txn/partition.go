@@ -99,8 +99,8 @@ func (b *Book) Versions(partitionID int64) (visible, committed, visibleMs int64,
 	return p.visible, p.committed, p.visibleMs, true
 }
 
-// Backends are those with a replica of a partition, sorted. The caller must not change the slice.
-func (b *Book) Backends(partitionID int64) []int64 {
+// PartitionBackends are those with a replica of a partition, sorted. The caller must not change the slice.
+func (b *BookReader) PartitionBackends(partitionID int64) []int64 {
 	if p := b.part(partitionID); p != nil {
 		return p.holders
 	}
@@ -109,7 +109,7 @@ func (b *Book) Backends(partitionID int64) []int64 {
 
 // GapFree is the version through which a replica holds every committed version
 // of its tablet; 0 if the partition is unknown.
-func (b *Book) GapFree(partitionID, tabletID, backendID int64) int64 {
+func (b *BookReader) GapFree(partitionID, tabletID, backendID int64) int64 {
 	p := b.part(partitionID)
 	if p == nil {
 		return 0
@@ -123,7 +123,7 @@ func (b *Book) GapFree(partitionID, tabletID, backendID int64) int64 {
 // PublishList are the committed transactions of a partition above a version,
 // in version order, as far back as the log is kept; complete is false if it
 // does not reach back that far (the replica needs a clone).
-func (b *Book) PublishList(partitionID, after int64) (list []*Txn, complete bool) {
+func (b *BookReader) PublishList(partitionID, after int64) (list []*Txn, complete bool) {
 	p := b.part(partitionID)
 	if p == nil {
 		return nil, false
@@ -138,9 +138,9 @@ func (b *Book) PublishList(partitionID, after int64) (list []*Txn, complete bool
 	return list, after >= p.base
 }
 
-// Durable is the version after which the publish log has something for a
+// DurableThrough is the version after which the publish log has something for a
 // backend: what it reported durable, or where the log begins if that is later.
-func (b *Book) Durable(partitionID, backendID int64) int64 {
+func (b *BookReader) DurableThrough(partitionID, backendID int64) int64 {
 	if p := b.part(partitionID); p != nil {
 		return max(p.durable[backendID], p.base)
 	}
@@ -157,15 +157,15 @@ func (b *Book) Reported(partitionID, backendID int64) (version int64, trusted bo
 	return p.durable[backendID], p.reconciling == 0
 }
 
-// Behind reports whether a backend is not known to have what the publish log does
+// BehindLog reports whether a backend is not known to have what the publish log does
 // not reach any more.
-func (b *Book) Behind(partitionID, backendID int64) bool {
+func (b *BookReader) BehindLog(partitionID, backendID int64) bool {
 	p := b.part(partitionID)
 	return p != nil && max(p.durable[backendID], FirstVersion) < p.base
 }
 
-// LogBase is the version after which the publish log begins.
-func (b *Book) LogBase(partitionID int64) int64 {
+// LogBase is the version after which the publish log begins: a backend that is behind it needs a clone.
+func (b *BookReader) LogBase(partitionID int64) int64 {
 	if p := b.part(partitionID); p != nil {
 		return p.base
 	}
@@ -173,13 +173,13 @@ func (b *Book) LogBase(partitionID int64) int64 {
 }
 
 // Lacks reports whether a version is recorded as missing from a replica.
-func (b *Book) Lacks(partitionID, tabletID, backendID, version int64) bool {
+func (b *BookReader) Lacks(partitionID, tabletID, backendID, version int64) bool {
 	p := b.part(partitionID)
 	return p != nil && slices.Contains(p.missing[replica{tabletID, backendID}], version)
 }
 
-// Missing is the first committed version that a replica lacks, 0 if none.
-func (b *Book) Missing(partitionID, tabletID, backendID int64) int64 {
+// FirstMissing is the first committed version that a replica lacks, 0 if none.
+func (b *BookReader) FirstMissing(partitionID, tabletID, backendID int64) int64 {
 	if p := b.part(partitionID); p != nil {
 		if m := p.missing[replica{tabletID, backendID}]; len(m) > 0 {
 			return m[0]
@@ -189,7 +189,7 @@ func (b *Book) Missing(partitionID, tabletID, backendID int64) int64 {
 }
 
 // HasMissing reports whether a replica of a partition lacks a committed version.
-func (b *Book) HasMissing(partitionID int64) bool {
+func (b *BookReader) HasMissing(partitionID int64) bool {
 	p := b.part(partitionID)
 	return p != nil && len(p.missing) > 0
 }
@@ -315,8 +315,8 @@ func (b *Book) pin(t *Txn) {
 	b.pins[t.ID] = p
 }
 
-// LoggedBytes estimates the memory of all publish logs.
-func (b *Book) LoggedBytes() int64 { return b.logged }
+// PublishLogBytes estimates the memory of all publish logs.
+func (b *BookReader) PublishLogBytes() int64 { return b.logged }
 
 // unpin gives up one partition's claim on a transaction. After the last one no
 // replica needs its publish list, which is most of a transaction's size: only

@@ -45,7 +45,7 @@ func TestAnUnknownPartition(t *testing.T) {
 		d.DropReplica(100, 1, 1, true, 0, d.place)
 		_, _, _, known := d.Versions(100)
 		_, complete := d.PublishList(100, 1)
-		d.is("answers", []any{known, complete, d.DecideThrough(100, 2), d.GapFree(100, 1, 1), d.Durable(100, 1)}, "[false false false 0 0]")
+		d.is("answers", []any{known, complete, d.DecideThrough(100, 2), d.GapFree(100, 1, 1), d.DurableThrough(100, 1)}, "[false false false 0 0]")
 		d.is("errors", []error{d.CheckDrop(100, 1, 1, d.place), d.ReportWritten(x.ID, 100, 1, 3, [16]byte{9}, 0, d.place)}, []error{nil, nil})
 	})
 	d.wantError(errOf(d.tryCommit(d.begin("y", nil), rows(100, 1, 2))), doriserr.Internal, "has no versions")
@@ -57,7 +57,7 @@ func TestReportsThatChangeNothing(t *testing.T) {
 	for _, be := range d.place.backends {
 		d.ReportDurable(be, 100, 2)
 	}
-	d.is("partitions while one of them needs the list", len(d.Get(old.ID).Partitions), 2)
+	d.is("partitions while one of them needs the list", len(d.Txn(old.ID).Partitions), 2)
 	x := d.commit(d.begin("x", nil), rows(100, 1, 2))
 	pre := d.must(d.precommit(d.begin("pre", nil), rows(200, 1, 2)))
 	d.ReportMissing(100, 1, 2, 3)
@@ -80,7 +80,7 @@ func TestReportsThatChangeNothing(t *testing.T) {
 	}
 	list, complete := d.PublishList(100, 9)
 	d.is("versions that do not exist yet", []any{len(list), complete}, "[0 true]")
-	d.is("durable", d.Durable(100, 1), 2)
+	d.is("durable", d.DurableThrough(100, 1), 2)
 	d.is("enough", []bool{d.Enough(x.ID, nil, d.place), d.Enough(pre.ID, nil, d.place)}, []bool{false, true})
 }
 
@@ -96,7 +96,7 @@ func TestWhoHoldsRows(t *testing.T) {
 	x := d.commit(d.begin("x", nil), append(rows(100, 1, 2), rows(200, 2, 3)...))
 	d.is("holders", []bool{x.Holds(100, 1, 1), x.Holds(200, 1, 1), x.Holds(200, 2, 1), x.HoldsAny(3), x.HoldsAny(4)}, "[true false true true false]")
 	d.ReportRepaired(100, 1, 1, 2, 0, d.place)
-	d.is("a clone of one partition holds the other", d.Get(x.ID).Holds(200, 1, 1), false)
+	d.is("a clone of one partition holds the other", d.Txn(x.ID).Holds(200, 1, 1), false)
 }
 
 func TestANewReplicaOfOneTablet(t *testing.T) {
@@ -105,7 +105,7 @@ func TestANewReplicaOfOneTablet(t *testing.T) {
 	d.AddReplica(200, 1, 1)
 	d.AddReplica(100, 2, 1)
 	d.AddReplica(100, 1, 3)
-	d.is("the transaction is untouched", d.Get(pre.ID) == pre, true)
+	d.is("the transaction is untouched", d.Txn(pre.ID) == pre, true)
 	// Replicas that lack nothing are not listed in a snapshot.
 	d.versions(1)
 	d.ReportMissing(100, 1, 3, 2)

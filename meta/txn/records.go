@@ -6,15 +6,15 @@ import (
 	"slices"
 )
 
-// Records are the transactions of a Book at one moment. There may be millions. So Book.Records copies only
+// Records are the transactions of a Book at one moment. There may be millions. So TxnRecords copies only
 // pointers and the heads of the archive's segments, and the walk through them needs no lock.
 type Records struct {
 	open     []*Txn
 	segments []segment
 }
 
-// Records are those of now.
-func (b *Book) Records() Records {
+// TxnRecords can be searched after the lock is released.
+func (b *BookReader) TxnRecords() Records {
 	r := Records{open: make([]*Txn, 0, len(b.txns)), segments: b.archive.copySegments()}
 	for _, t := range b.txns {
 		r.open = append(r.open, t)

@@ -9,7 +9,7 @@ import "dorisgo/doriserr"
 func (b *Book) Release(backendID int64, txnIDs []int64) int {
 	n := 0
 	for _, id := range txnIDs {
-		switch t := b.Get(id); {
+		switch t := b.Txn(id); {
 		case t == nil || !t.HasWAL() || t.State.Undecided():
 		case t.CopyOn(backendID) != Gone:
 			b.setCopy(t, backendID, Gone, 0)
@@ -25,7 +25,7 @@ func (b *Book) Release(backendID int64, txnIDs []int64) int {
 // ReleaseLost is an operator's word that a lost group's rows are given up: an
 // undecided one is aborted.
 func (b *Book) ReleaseLost(txnID, wallMs int64) (*Txn, error) {
-	t := b.Get(txnID)
+	t := b.Txn(txnID)
 	switch {
 	case t == nil:
 		return nil, notFound(txnID)

@@ -43,8 +43,8 @@ func (r *Removal) size() int {
 	return n
 }
 
-// Removals are those that the Book keeps of a table, oldest first.
-func (b *Book) Removals(tableID int64) (all []*Removal) {
+// Removals tell which rows of taken derived tokens a table may have lost, oldest first.
+func (b *BookReader) Removals(tableID int64) (all []*Removal) {
 	for _, c := range b.held[removedRows].of[tableID].all() {
 		all = append(all, c.Removal)
 	}

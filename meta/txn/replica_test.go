@@ -25,8 +25,8 @@ func TestANewReplicaHasNothingPrecommitted(t *testing.T) {
 	}
 	_, err := d.Commit(&Commit{TxnID: tx.ID}, d.place)
 	d.wantError(err, doriserr.FewReplicas, "succ replica num 1 < load required replica num 2")
-	if d.Get(tx.ID).State != Precommitted {
-		t.Errorf("it is %s", d.Get(tx.ID).State)
+	if d.Txn(tx.ID).State != Precommitted {
+		t.Errorf("it is %s", d.Txn(tx.ID).State)
 	}
 }
 
@@ -44,7 +44,7 @@ func TestTheLogWaitsForTheLastReplicas(t *testing.T) {
 		d.ReportDurable(2, 100, 5)
 		d.ReportDurable(3, 100, 3)
 		d.TrimLagging(&d.lim, func(b int64) bool { return b == up }, d.place)
-		base, missing := d.LogBase(100), d.Missing(100, 1, 1)
+		base, missing := d.LogBase(100), d.FirstMissing(100, 1, 1)
 		if up == 0 && (base != 2 || missing != 0) {
 			t.Errorf("with all away the log begins after version %d, and version %d is missing", base, missing)
 		}
@@ -89,7 +89,7 @@ func TestTheLogWaitsForAClone(t *testing.T) {
 		}
 		d.ReportDurable(1, 100, 6)
 		c.then(d)
-		d.is(c.name, []any{d.LogBase(100), d.Missing(100, 1, 2)}, []any{c.base, c.missing})
+		d.is(c.name, []any{d.LogBase(100), d.FirstMissing(100, 1, 2)}, []any{c.base, c.missing})
 	}
 }
 
@@ -135,9 +135,9 @@ func TestShortenLogs(t *testing.T) {
 		}
 		now := d.at(d.parts[100], 5).CommitMs + c.laterMs
 		d.ShortenLogs(now, func(b int64) bool { return !slices.Contains(c.dead, b) }, d.place)
-		base, missing := d.LogBase(100), d.Missing(100, 1, 1)
-		if base != c.base || (missing == 3) != (base == 5) || d.LoggedBytes() != (5-base)*(loggedTxnBytes+loggedTabletBytes) {
-			t.Errorf("%s: the log begins after version %d and has %d bytes, and version %d is missing", c.name, base, d.LoggedBytes(), missing)
+		base, missing := d.LogBase(100), d.FirstMissing(100, 1, 1)
+		if base != c.base || (missing == 3) != (base == 5) || d.PublishLogBytes() != (5-base)*(loggedTxnBytes+loggedTabletBytes) {
+			t.Errorf("%s: the log begins after version %d and has %d bytes, and version %d is missing", c.name, base, d.PublishLogBytes(), missing)
 		}
 	}
 }

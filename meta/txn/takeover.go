@@ -25,7 +25,7 @@ type TakeOver struct {
 // before. A group that is decided is answered as it is, and so is one that the backend Yields.
 // An unknown transaction is TxnNotFound: the WAL is quarantined, never replayed.
 func (b *Book) TakeOver(r *TakeOver) (*Txn, error) {
-	t := b.Get(r.TxnID)
+	t := b.Txn(r.TxnID)
 	switch {
 	case t == nil:
 		return nil, notFound(r.TxnID)

@@ -42,7 +42,7 @@ func TestALabelOutlivesItsTransaction(t *testing.T) {
 		}
 	}
 	b.Tick(lim.LabelGraceMs, 1, 0, &lim)
-	if b.Get(ids["l1"]) != nil {
+	if b.Txn(ids["l1"]) != nil {
 		t.Fatal("the transaction is not forgotten")
 	}
 	check("after three minutes")

@@ -16,12 +16,12 @@ func (v *Visits) Add(n int) {
 	}
 }
 
-func (b *Book) part(id int64) *partition {
+func (b *BookReader) part(id int64) *partition {
 	b.Visits.Add(1)
 	return b.parts[id]
 }
 
-func (b *Book) allParts() map[int64]*partition {
+func (b *BookReader) allParts() map[int64]*partition {
 	b.Visits.Add(len(b.parts))
 	return b.parts
 }

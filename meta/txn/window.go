@@ -2,6 +2,7 @@ package txn
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 )
 
@@ -183,8 +184,8 @@ func (b *Book) Holder(tableID int64, t Token, place CommitPlacement) (best *Hold
 	return best
 }
 
-// HeldBy are the commits that have a key in a table, oldest first.
-func (b *Book) HeldBy(tableID int64, key uint64) (out []*Held) {
+// TokenHeldBy are the commits that have a key in a table, oldest first.
+func (b *BookReader) TokenHeldBy(tableID int64, key uint64) (out []*Held) {
 	w := b.held[givenTokens].of[tableID]
 	for _, use := range w.uses(key) {
 		out = append(out, w.byNumber[use.commit])
@@ -257,7 +258,7 @@ func (b *Book) claim(t *Txn, c *Claim) {
 
 // Unshown is the transaction that keeps readers from seeing all loads of t: t itself, or one to
 // which it left rows. It is nil if there is none.
-func (b *Book) Unshown(t *Txn) *Txn {
+func (b *BookReader) Unshown(t *Txn) *Txn {
 	if t.State != Visible {
 		return t
 	}
@@ -270,7 +271,7 @@ func (b *Book) Unshown(t *Txn) *Txn {
 }
 
 // TokenCount is the number of tokens that clients have given, and of the keys with several uses.
-func (b *Book) TokenCount() (all, reused int) {
+func (b *BookReader) TokenCount() (all, reused int) {
 	for _, w := range b.held[givenTokens].of {
 		reused += len(w.later)
 	}
@@ -327,8 +328,8 @@ func (b *Book) expireTokens(kind HeldKind, lim *Limits) {
 }
 
 // MayHoldTokens are the transactions of a table whose tokens the Book does not know yet, by id.
-func (b *Book) MayHoldTokens(tableID int64) []*Txn {
-	return slices.DeleteFunc(b.Undecided(), func(t *Txn) bool { return t.TableID != tableID || t.State != Prepare || t.IsLease() })
+func (b *BookReader) MayHoldTokens(tableID int64) []*Txn {
+	return slices.DeleteFunc(b.sorted(maps.Keys(b.undecided)), func(t *Txn) bool { return t.TableID != tableID || t.State != Prepare || t.IsLease() })
 }
 
 // near reports whether t took its loads within reach milliseconds of those of h.

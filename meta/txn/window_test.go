@@ -20,10 +20,10 @@ func TestTheLifeOfAToken(t *testing.T) {
 	d.is("readers wait for", ids([]*Txn{d.Unshown(first), d.Unshown(repeat)}), []int64{first.ID, first.ID})
 
 	d.tick(d.lim.reach(givenTokens) + 1)
-	d.is("holders while a WAL may have it", len(d.HeldBy(7, token.Key)), 1)
+	d.is("holders while a WAL may have it", len(d.TokenHeldBy(7, token.Key)), 1)
 	d.commit(retry, nil)
 	d.tick(1)
-	d.is("holders afterwards", len(d.HeldBy(7, token.Key)), 0)
+	d.is("holders afterwards", len(d.TokenHeldBy(7, token.Key)), 0)
 }
 
 func TestTokensAsRequestIDs(t *testing.T) {

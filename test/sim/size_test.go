@@ -215,7 +215,7 @@ type lockWatch struct {
 
 func (w *lockWatch) watch(st *meta.State) (unlocking func()) {
 	w.mu.Lock()
-	st.CountVisits(&w.visits)
+	st.Visits.CountIn(&w.visits)
 	w.visits.Store(0)
 	return func() {
 		defer w.mu.Unlock()
