@@ -80,27 +80,7 @@ const schemaChanged = "schema version not match, maybe a schema change is in pro
 
 // BeginTxn opens a transaction. Result.Txn is it; of LabelExists, the one that
 // has the label.
-type BeginTxn struct {
-	RequestID     [16]byte
-	DBID          int64
-	TableID       int64
-	TableEpoch    uint64
-	SchemaVersion int32
-	Label         string
-	Owner         txn.Owner
-	// Group is nil for a normal load.
-	Group       *txn.GroupRecord
-	TimeoutMs   int64
-	Source      txn.Source
-	Coordinator string
-	WallMs      int64
-	// Uses make it a table lease, which follows the async groups below Barrier. TableEpoch and
-	// SchemaVersion are not checked then, and a repeat renews it for TimeoutMs.
-	Uses    []txn.Use
-	Barrier int64
-	// WitnessBootEpoch is the incarnation that created the second of Group.Copies.
-	WitnessBootEpoch uint64
-}
+type BeginTxn txn.Begin
 
 func (c *BeginTxn) apply(s *State) (Result, error) {
 	if c.Owner.BackendID != 0 {
@@ -118,11 +98,7 @@ func (c *BeginTxn) apply(s *State) (Result, error) {
 	if t := s.doubtful(s.book.ByLabel(c.DBID, c.Label)); t != nil {
 		return Result{Txn: t}, t.LabelExists()
 	}
-	t, err := s.book.Begin(&txn.Begin{
-		RequestID: c.RequestID, DBID: c.DBID, TableID: c.TableID, TableEpoch: c.TableEpoch, SchemaVersion: c.SchemaVersion,
-		Label: c.Label, Owner: c.Owner, Group: c.Group, TimeoutMs: c.TimeoutMs, Source: c.Source, Coordinator: c.Coordinator,
-		WallMs: c.WallMs, Uses: c.Uses, Barrier: c.Barrier,
-	}, &s.limits)
+	t, err := s.book.Begin((*txn.Begin)(c), &s.limits)
 	if err != nil {
 		return Result{Txn: t}, err
 	}
@@ -368,14 +344,7 @@ func (s *State) commit(c *txn.Commit) (Result, error) {
 }
 
 // AbortTxn decides ABORTED. The zero Owner is an FE or an operator.
-type AbortTxn struct {
-	TxnID  int64
-	Owner  txn.Owner
-	Reason string
-	// Force names a loss: a group's WAL may hold acknowledged rows.
-	Force  bool
-	WallMs int64
-}
+type AbortTxn txn.Abort
 
 func (c *AbortTxn) apply(s *State) (Result, error) {
 	if c.Owner.BackendID != 0 {
@@ -383,23 +352,13 @@ func (c *AbortTxn) apply(s *State) (Result, error) {
 			return Result{Txn: s.Txn(c.TxnID)}, err
 		}
 	}
-	t, err := s.book.Abort(&txn.Abort{TxnID: c.TxnID, Owner: c.Owner, Reason: c.Reason, Force: c.Force, WallMs: c.WallMs})
+	t, err := s.book.Abort((*txn.Abort)(c))
 	return txnResult(t), err
 }
 
 // TakeOver gives a group to one of its holders for an attempt to replay it. Result.Txn has the
 // new owner epoch; one that is decided, or that the holder yields, is answered as it is.
-type TakeOver struct {
-	TxnID     int64
-	BackendID int64
-	BootEpoch uint64
-	// Attempt raises the owner epoch each time. Logs of older builds raise it once
-	// for each incarnation of the BE.
-	Attempt bool
-	// Spoiled is that of txn.TakeOver. For a group without a witness it needs LostWALLevel.
-	Spoiled bool
-	WallMs  int64
-}
+type TakeOver txn.TakeOver
 
 func (c *TakeOver) apply(s *State) (Result, error) {
 	if err := s.checkBoot(c.BackendID, c.BootEpoch); err != nil {

@@ -37,7 +37,7 @@ func (s *State) beginNext(t *txn.Txn, c *CommitTxn) *txn.Txn {
 		return nil
 	}
 	r := t.Next(c.Next, c.WallMs)
-	if s.admit(&BeginTxn{DBID: r.DBID, TableID: r.TableID, TableEpoch: r.TableEpoch, SchemaVersion: r.SchemaVersion, Owner: r.Owner, Group: r.Group}) != nil {
+	if s.admit((*BeginTxn)(r)) != nil {
 		return nil
 	}
 	next, err := s.book.BeginAhead(r, &s.limits)

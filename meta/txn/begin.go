@@ -21,9 +21,12 @@ type Begin struct {
 	Source      Source
 	Coordinator string
 	WallMs      int64
-	// Uses and Barrier are those of a lease.
+	// Uses make it a table lease, which follows the async groups below Barrier. TableEpoch and
+	// SchemaVersion are not checked then, and a repeat renews it for TimeoutMs.
 	Uses    []Use
 	Barrier int64
+	// WitnessBootEpoch is the incarnation that created the second of Group.Copies.
+	WitnessBootEpoch uint64
 }
 
 // Begin opens a transaction. A repeat of its request is answered by

@@ -11,10 +11,10 @@ type TakeOver struct {
 	TxnID     int64
 	BackendID int64
 	BootEpoch uint64
-	// Attempt raises the owner epoch each time, and not just once for each incarnation.
+	// Attempt raises the owner epoch each time. Logs of older builds raise it once for each incarnation.
 	Attempt bool
 	// Spoiled says that the backend's copy of a witnessed group may lack acknowledged rows, or that
-	// the only copy of another group has none left.
+	// the only copy of another group has none left. The latter needs meta.LostWALLevel.
 	Spoiled bool
 	WallMs  int64
 }
