@@ -300,7 +300,7 @@ type Replica struct {
 	// majority.
 	Cloning bool
 	// Cloned says that a clone has filled it, so its backend stores it even if it has no rows.
-	// It is false if the clone preceded rules.marksCloned.
+	// It is false if the clone preceded ruleMarksCloned.
 	Cloned bool
 	// Since is, while it is Cloning, the first transaction that began after AddReplica; 0 if it
 	// waits for none (State.AwaitedLoad).
@@ -430,12 +430,12 @@ type User struct {
 	NativeHash []byte
 	// SHA2Hash is SHA256(SHA256(password)), empty for no password.
 	SHA2Hash []byte
-	// PasswordIndex is the entry of the log that gave the account its password; 0 before rules.passwordIndex.
+	// PasswordIndex is the entry of the log that gave the account its password; 0 before rulePasswordIndex.
 	PasswordIndex uint64
 	Grants        []Grant
 	// Roles give the account their grants as well.
 	Roles []string
-	// Account is zero before rules.accounts.
+	// Account is zero before ruleAccounts.
 	Account
 }
 

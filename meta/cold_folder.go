@@ -77,7 +77,7 @@ func (s *State) policyOf(partitionID int64) *StoragePolicy {
 
 // noteErasure precedes the erasure of a partition.
 func (s *State) noteErasure(partitionID int64) {
-	if !s.rules().ownsFolders {
+	if !s.has(ruleOwnsFolders) {
 		return
 	}
 	if p := s.policyOf(partitionID); p != nil {
@@ -118,7 +118,7 @@ func (s *State) changeResource(id int64, change func(*Resource)) (Result, error)
 	return Result{}, doriserr.New(doriserr.Conflict, "the resource has been dropped in the meantime: see SHOW RESOURCES")
 }
 
-// MarkErased is in old logs alone, and records partitions that were erased before rules.ownsFolders. Until then, it also forgets those that it does not name.
+// MarkErased is in old logs alone, and records partitions that were erased before ruleOwnsFolders. Until then, it also forgets those that it does not name.
 type MarkErased struct {
 	Resource     string
 	PartitionIDs []int64
@@ -130,7 +130,7 @@ func (c *MarkErased) apply(s *State) (Result, error) {
 		return Result{}, err
 	}
 	kept := old.ErasedAt
-	if !s.rules().ownsFolders {
+	if !s.has(ruleOwnsFolders) {
 		kept = map[int64]int64{}
 		for _, id := range c.PartitionIDs {
 			if at, known := old.ErasedAt[id]; known && s.Erased(id) {

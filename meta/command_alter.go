@@ -182,7 +182,7 @@ func (t *Table) checkColumn(c *Column, level uint32) error {
 		return nil
 	}
 	switch was := &t.Columns[i]; {
-	case was.Nullable && !c.Nullable && !rulesAt(level).notNull:
+	case was.Nullable && !c.Nullable && level < ruleNotNull:
 		return errOldRule(doriserr.Analysis, "making a column NOT NULL")
 	case was.Key != c.Key && t.Keys != DuplicateKeys:
 		return needsNewTable("making column %s a part of the key", c.Name)
@@ -321,7 +321,7 @@ func (c *RenameTables) check(s *State) (relations []*Table, _ error) {
 		switch {
 		case t == nil:
 			return nil, doriserr.New(doriserr.UnknownTable, "Unknown table '%s'", r.From)
-		case t.View != nil && !s.rules().renamesViews:
+		case t.View != nil && !s.has(ruleRenamesViews):
 			return nil, errOldRule(doriserr.UnknownTable, "renaming a view")
 		case find(to) != nil, movesHistory && strings.HasSuffix(r.To, HistorySuffix): // a history may have taken that name
 			return nil, errNameUsed(r.To)

@@ -164,7 +164,7 @@ func (s *State) checkIdentity(old *Backend, c *RegisterBackend) (lost dirLosses,
 			epoch = c.Dirs[i].BootEpoch
 		}
 		// A backend that has only kept replicas has no UsedEpoch in its first minute, and may still find that it has lost writes.
-		confessed := s.rules().believesLostWrites && epoch == 0 && slices.Contains(c.AcceptLoss, d.UUID)
+		confessed := s.has(ruleBelievesLostWrites) && epoch == 0 && slices.Contains(c.AcceptLoss, d.UUID)
 		switch {
 		case i >= 0 && epoch >= old.UsedEpoch && !confessed:
 		case i < 0 && !accepted(d.UUID):
@@ -308,7 +308,7 @@ func (c *DropBackend) apply(s *State) (Result, error) {
 		}
 	}
 	s.book.DropOwner(c.ID, c.WallMs, func(g *txn.Txn) bool {
-		return s.rules().losesDroppedGroups && s.LostWithWAL(g, c.ID)
+		return s.has(ruleLosesDroppedGroups) && s.LostWithWAL(g, c.ID)
 	})
 	delete(s.backends, c.ID)
 	return Result{ID: c.ID}, nil

@@ -260,7 +260,7 @@ func (c *CommitRestore) apply(s *State) (Result, error) {
 		}
 	}
 	for _, t := range c.Tables {
-		if s.rules().restoresInto && !s.hasPlannedTarget(j.DB, t) {
+		if s.has(ruleRestoresInto) && !s.hasPlannedTarget(j.DB, t) {
 			return Result{}, doriserr.New(doriserr.Conflict, "table %s was created, dropped or renamed during the restore", t.Name)
 		}
 	}

@@ -53,7 +53,7 @@ type SetGlobalVar struct {
 
 func (c *SetGlobalVar) apply(s *State) (Result, error) {
 	s.vars = with(s.vars, c.Name, c.Value)
-	if s.rules().accounts && isPasswordVar(c.Name) {
+	if s.has(ruleAccounts) && isPasswordVar(c.Name) {
 		for name, u := range s.users {
 			next := *u
 			s.applyPasswordRules(&next, c.WallMs)

@@ -154,7 +154,7 @@ func (c *DropResource) apply(s *State) (Result, error) {
 			return Result{}, doriserr.New(doriserr.Analysis, "resource %s is used by storage policy %s: drop the policy first", c.Name, p.Name)
 		}
 	}
-	if r := s.resources[c.Name]; r != nil && s.rules().ownsFolders {
+	if r := s.resources[c.Name]; r != nil && s.has(ruleOwnsFolders) {
 		s.rememberFolder(r)
 	}
 	delete(s.resources, c.Name)

@@ -82,7 +82,7 @@ func (c *DropPartitions) apply(s *State) (Result, error) {
 	if c.ExpectModIndex != 0 && c.ExpectModIndex != t.ModIndex {
 		return Result{}, doriserr.New(doriserr.Conflict, "Table '%s' has changed in the meantime, try again", t.Name)
 	}
-	if c.ExpectModIndex != 0 && s.rules().sparesPrecommitted {
+	if c.ExpectModIndex != 0 && s.has(ruleSparesPrecommitted) {
 		held := s.PrecommittedPartitions(t.ID)
 		for _, name := range c.Names {
 			if p := t.PartitionByName(name); p != nil && held[p.ID] {
@@ -94,7 +94,7 @@ func (c *DropPartitions) apply(s *State) (Result, error) {
 	if c.ExpectModIndex != 0 {
 		copies = t.pendingCopies()
 	}
-	expired := c.ExpectModIndex != 0 && s.rules().marksExpired
+	expired := c.ExpectModIndex != 0 && s.has(ruleMarksExpired)
 	next := *t
 	next.Partitions, next.Dropped = slices.Clone(t.Partitions), slices.Clip(t.Dropped)
 	next.Epoch, next.ModIndex = t.Epoch+1, s.index
@@ -204,7 +204,7 @@ func (s *State) expiry(t *Table, d *DroppedPartition) (ms int64, ok bool) {
 		if d.Erase {
 			ms = s.Clock()
 		}
-		return ms, ms > s.Clock() || !s.rules().sparesPrecommitted || !s.PrecommittedPartitions(t.ID)[d.ID]
+		return ms, ms > s.Clock() || !s.has(ruleSparesPrecommitted) || !s.PrecommittedPartitions(t.ID)[d.ID]
 	}
 	return s.Clock(), !slices.ContainsFunc(s.book.Undecided(), func(x *txn.Txn) bool { return x.TableID == t.ID && x.TableEpoch < d.Until })
 }

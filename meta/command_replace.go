@@ -19,7 +19,7 @@ var replaceCommands = []*commandType{
 
 // checkReplacing precedes each command of this file.
 func (s *State) checkReplacing() error {
-	if !s.rules().replacing {
+	if !s.has(ruleReplacing) {
 		return errOldRule(doriserr.Unsupported, "REPLACE WITH TABLE, temporary partitions and INSERT OVERWRITE")
 	}
 	return nil

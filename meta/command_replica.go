@@ -91,7 +91,7 @@ type AddReplica struct {
 
 func (c *AddReplica) apply(s *State) (Result, error) {
 	at, ok := s.tabletAt(c.TabletID)
-	if !ok || at.recycled && !s.rules().tendsRecycled {
+	if !ok || at.recycled && !s.has(ruleTendsRecycled) {
 		return Result{}, doriserr.New(doriserr.Conflict, "tablet %d does not exist", c.TabletID)
 	}
 	if b, err := s.backend(c.BackendID); err != nil {
@@ -104,7 +104,7 @@ func (c *AddReplica) apply(s *State) (Result, error) {
 	}
 	s.book.AddReplica(at.partition.ID, c.TabletID, c.BackendID)
 	r := Replica{ID: s.newID(), BackendID: c.BackendID, Cloning: s.beginsCloning(at, c.BackendID)}
-	if r.Cloning && s.rules().movesAwaitLoads {
+	if r.Cloning && s.has(ruleMovesAwaitLoads) {
 		s.book.DiscardUnnamed(s.places[at.partition.ID].tableID)
 		r.Since = s.NextTxnID()
 	}
@@ -162,7 +162,7 @@ func (s *State) promote(at replicaAt, wallMs int64) {
 	replicas := slices.Clone(at.tablet.Replicas)
 	for i := range replicas {
 		if replicas[i].ID == at.replica.ID {
-			replicas[i].Cloning, replicas[i].Cloned, replicas[i].Since = false, s.rules().marksCloned, 0
+			replicas[i].Cloning, replicas[i].Cloned, replicas[i].Since = false, s.has(ruleMarksCloned), 0
 		}
 	}
 	s.setReplicas(at, replicas)

@@ -24,7 +24,7 @@ type PutRoutineLoad struct {
 }
 
 func (c *PutRoutineLoad) apply(s *State) (Result, error) {
-	if !s.rules().routineLoads {
+	if !s.has(ruleRoutineLoads) {
 		return Result{}, errOldRule(doriserr.Unsupported, "Routine Load")
 	}
 	j := c.Job

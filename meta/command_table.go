@@ -213,7 +213,7 @@ func (s *State) recycle(t *Table, dbName string, force bool, wallMs int64) {
 
 // erase gives up a dropped table's rows for good and leaves its tombstone.
 func (s *State) erase(r *RecycledTable, wallMs int64) {
-	if s.rules().losesDroppedGroups { // what was lost with a dropped BE would be gone now anyway
+	if s.has(ruleLosesDroppedGroups) { // what was lost with a dropped BE would be gone now anyway
 		s.book.ReleaseDropped(r.Table.ID, wallMs, func(id int64) bool { return s.backends[id] == nil })
 	}
 	for _, p := range r.Table.AllPartitions() {

@@ -42,7 +42,7 @@ func (c *FinishTwoPhase) apply(s *State) (Result, error) {
 			return txnResult(t), doriserr.New(doriserr.UnknownTable, "transaction [%d] cannot be committed: %s was dropped. Abort it.", t.ID, s.droppedName(t.TableID))
 		}
 		commit := &txn.Commit{TxnID: t.ID, WallMs: c.WallMs}
-		if s.rules().finishesOnSurvivors {
+		if s.has(ruleFinishesOnSurvivors) {
 			commit.Alive = func(id int64) bool { return s.backends[id] != nil && s.backends[id].Alive }
 		}
 		return s.commit(commit)

@@ -57,7 +57,7 @@ func (c *CreateUser) apply(s *State) (Result, error) {
 	u := c.User
 	u.Grants, u.Roles = slices.Clone(u.Grants), slices.Clone(u.Roles)
 	s.setPassword(&u, u.NativeHash, u.SHA2Hash)
-	if s.rules().accounts {
+	if s.has(ruleAccounts) {
 		u.PasswordMs = c.WallMs
 		s.applyPasswordRules(&u, c.WallMs)
 	}
@@ -95,7 +95,7 @@ type SetPassword struct {
 }
 
 func (c *SetPassword) apply(s *State) (Result, error) {
-	if s.rules().accounts {
+	if s.has(ruleAccounts) {
 		return (&AlterUser{WallMs: c.WallMs, Name: c.Name, NewPassword: true, NativeHash: c.NativeHash, SHA2Hash: c.SHA2Hash}).apply(s)
 	}
 	return s.changeUser(c.Name, func(u *User) { s.setPassword(u, c.NativeHash, c.SHA2Hash) })
@@ -103,7 +103,7 @@ func (c *SetPassword) apply(s *State) (Result, error) {
 
 func (s *State) setPassword(u *User, native, sha2 []byte) {
 	u.NativeHash, u.SHA2Hash = slices.Clone(native), slices.Clone(sha2)
-	if s.rules().passwordIndex {
+	if s.has(rulePasswordIndex) {
 		u.PasswordIndex = s.index
 	}
 }

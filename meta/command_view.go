@@ -110,7 +110,7 @@ func (c *PutView) apply(s *State) (Result, error) {
 		return Result{}, NotView(d.Name, v.Name)
 	case old.Base != nil || v.View.Materialized != nil:
 		return Result{}, doriserr.New(doriserr.WrongObject, "materialized view '%s' cannot be altered or replaced: drop it, and create it again", v.Name)
-	case s.rules().comparesViews && v.ModIndex != 0 && v.ModIndex != old.ModIndex:
+	case s.has(ruleComparesViews) && v.ModIndex != 0 && v.ModIndex != old.ModIndex:
 		return Result{}, doriserr.New(doriserr.Conflict, "View '%s' has changed in the meantime, try again", v.Name)
 	default:
 		v.ID, v.CreatedMs = old.ID, old.CreatedMs

@@ -43,7 +43,7 @@ const (
 // readLimits follows each change of the configuration or the feature level.
 func (s *State) readLimits() {
 	l, config := txn.DefaultLimits(), s.config
-	l.Drafts, l.HoldLabels = s.rules().drafts, s.featureLevel >= RetryLevel
+	l.Drafts, l.HoldLabels = s.has(ruleDrafts), s.featureLevel >= RetryLevel
 	l.MaxRunningPerDB = int(configInt(config, ConfigMaxRunningTxns, int64(l.MaxRunningPerDB)))
 	l.LabelKeepMs = configInt(config, ConfigLabelKeepS, l.LabelKeepMs/1000) * 1000
 	l.LabelMax = int(configInt(config, ConfigLabelMax, int64(l.LabelMax)))

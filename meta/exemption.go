@@ -27,7 +27,7 @@ func Refill(counted int64) Exemption {
 
 // hasExemptions reports whether statements mark the partitions of t that they fill.
 func (s *State) hasExemptions(t *Table) bool {
-	return s.rules().exemptions && t.Props.Dynamic.RetentionBytes != 0
+	return s.has(ruleExemptions) && t.Props.Dynamic.RetentionBytes != 0
 }
 
 // refill gives p, which is not in the State yet, the Exemption that t calls for.

@@ -121,7 +121,7 @@ func (s *State) checkReplaced(t *Table, x *txn.Txn, parts []txn.PartitionCommit)
 	if o := t.OverwriteOf(x.ID); o != nil {
 		return cmp.Or(o.checkFits(t), s.checkUnchanged(t, o))
 	}
-	if !s.rules().replacing || !t.Partitioned() || x.Group != nil || x.IsLease() || hasPredicate(parts) {
+	if !s.has(ruleReplacing) || !t.Partitioned() || x.Group != nil || x.IsLease() || hasPredicate(parts) {
 		return nil
 	}
 	// A temporary partition keeps its id when it replaces another. The commit would leave its rows out.

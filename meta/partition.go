@@ -149,7 +149,7 @@ type DroppedPartition struct {
 	Copies []HistoryCopy
 	// Erase says that it stays in the bin only while it is Pending.
 	Erase bool
-	// Expired says that retention dropped it, and no statement. It is false before rules.marksExpired.
+	// Expired says that retention dropped it, and no statement. It is false before ruleMarksExpired.
 	Expired bool
 }
 

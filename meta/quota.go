@@ -96,7 +96,7 @@ func (s *State) replicasOf(t *Table) int64 { return s.replicasFor(t, t.WritableP
 func (s *State) replicasFor(t *Table, parts []*Partition) (n int64) {
 	for _, p := range parts {
 		buckets := len(p.Tablets)
-		if t.Rewrite != nil && s.rules().wholeQuota {
+		if t.Rewrite != nil && s.has(ruleWholeQuota) {
 			buckets = max(buckets, t.Rewrite.BucketsFor(p))
 		}
 		n += int64(buckets) * int64(t.Props.ReplicationNum)
@@ -108,7 +108,7 @@ func (s *State) replicasFor(t *Table, parts []*Partition) (n int64) {
 func (s *State) replicasWithHidden(t *Table) int64 {
 	n := s.replicasOf(t)
 	for _, id := range t.hiddenIDs() {
-		if hidden := s.GroupTable(id); hidden != nil && s.rules().wholeQuota {
+		if hidden := s.GroupTable(id); hidden != nil && s.has(ruleWholeQuota) {
 			n += int64(tabletsOf(hidden.WritablePartitions())) * int64(t.Props.ReplicationNum)
 		}
 	}

@@ -17,7 +17,7 @@ func (s *State) RecycledDatabases() []*RecycledDatabase { return slices.Clone(s.
 
 // GroupTable is the table that takes the rows of an async group, nil if there is none now.
 func (s *State) GroupTable(id int64) *Table {
-	if r := s.recycled[id]; r != nil && !r.Erased && s.rules().tendsRecycled {
+	if r := s.recycled[id]; r != nil && !r.Erased && s.has(ruleTendsRecycled) {
 		return r.Table
 	}
 	return s.tables[id]

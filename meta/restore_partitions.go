@@ -16,7 +16,7 @@ import (
 // (docs/internals/protocol/tables.md#restore-into-a-table).
 func (s *State) RestoreTarget(db string, saved *Table) *Table {
 	t := s.Relation(s.dbNames[db], saved.Name)
-	if !s.rules().restoresInto || t == nil || t.Hidden() || !t.Partitioned() || !saved.Partitioned() || len(saved.Partitions) == 0 {
+	if !s.has(ruleRestoresInto) || t == nil || t.Hidden() || !t.Partitioned() || !saved.Partitioned() || len(saved.Partitions) == 0 {
 		return nil
 	}
 	return t

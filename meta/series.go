@@ -14,7 +14,7 @@ func (t *Table) HoldsSeries() bool { return t.Claim.Sent == "series" }
 
 // forgetSeries follows a commit. The epoch rises in the same Apply, so no failure can leave backends with rows that are gone.
 func (s *State) forgetSeries(t *Table, x *txn.Txn, parts []txn.PartitionCommit) {
-	if !s.rules().guardsSeries || !t.HoldsSeries() || x.Group != nil || !hasPredicate(parts) {
+	if !s.has(ruleGuardsSeries) || !t.HoldsSeries() || x.Group != nil || !hasPredicate(parts) {
 		return
 	}
 	next := *s.GroupTable(t.ID)
@@ -23,7 +23,7 @@ func (s *State) forgetSeries(t *Table, x *txn.Txn, parts []txn.PartitionCommit) 
 	s.putKept(&next)
 }
 
-// forgetAllSeries raises the epoch of each table of series. Without rules.guardsSeries, that was left to
+// forgetAllSeries raises the epoch of each table of series. Without ruleGuardsSeries, that was left to
 // the frontend of a DELETE, which may have died first. A needless epoch costs one row for each series.
 func (s *State) forgetAllSeries() {
 	for _, t := range s.Tables(0) {
@@ -36,7 +36,7 @@ func (s *State) forgetAllSeries() {
 // KeepsLabels reports whether the labels that arrive during an overwrite of t wait for its end, and so are kept.
 func (t *Table) KeepsLabels() bool { return t.HoldsSeries() && t.Keys == DuplicateKeys }
 
-func (s *State) keepsLabels(t *Table) bool { return s.rules().guardsSeries && t.KeepsLabels() }
+func (s *State) keepsLabels(t *Table) bool { return s.has(ruleGuardsSeries) && t.KeepsLabels() }
 
 // checkLabelsKept refuses a commit whose labels an overwrite would drop. Until the overwrite has written its rows,
 // its frontend also holds a lease, and the commit waits for that as usual.

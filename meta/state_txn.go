@@ -166,7 +166,7 @@ func (p placement) Tablets(partitionID, backendID int64) []int64 {
 }
 
 // LogWaitsForClones implements txn.Placement.
-func (p placement) LogWaitsForClones() bool { return p.s.rules().logWaitsForClones }
+func (p placement) LogWaitsForClones() bool { return p.s.has(ruleLogWaitsForClones) }
 
 // PartitionEpoch implements txn.CommitPlacement.
 func (p placement) PartitionEpoch(tableID, partitionID int64) (uint64, bool) {

@@ -23,7 +23,7 @@ func (t *Table) walReplicas(twoFrom int32) int {
 }
 
 func (s *State) checkWitnesses() error {
-	if !s.rules().witnesses {
+	if !s.has(ruleWitnesses) {
 		return errOldRule(doriserr.Conflict, "a second copy of a WAL")
 	}
 	return nil
