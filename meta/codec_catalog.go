@@ -1,9 +1,8 @@
 package meta
 
 import (
-	"reflect"
-
 	"fmt"
+	"reflect"
 
 	"google.golang.org/protobuf/proto"
 
@@ -27,70 +26,31 @@ var (
 	progressToPB, progressFromPB                 = converters[*Progress, *metapb.Progress]()
 )
 
-// EncodeTable is a table in its wire form, for copies of the catalog.
-func EncodeTable(t *Table) ([]byte, error) { return marshal(tableToPB(t)) }
+// These write and read the wire form of an object, for other nodes and for backups. Secrets are included.
+var (
+	EncodeDatabase, DecodeDatabase       = codec(databaseToPB, databaseFromPB)
+	EncodeTable, DecodeTable             = codec(tableToPB, tableFromPB)
+	EncodeBackend, DecodeBackend         = codec(backendToPB, backendFromPB)
+	EncodeFrontend, DecodeFrontend       = codec(frontendToPB, frontendFromPB)
+	EncodeUser, DecodeUser               = codec(userToPB, userFromPB)
+	EncodeRole, DecodeRole               = codec(roleToPB, roleFromPB)
+	EncodeResource, DecodeResource       = codec(resourceForBackends, resourceFromPB)
+	EncodeRoutineLoad, DecodeRoutineLoad = codec(routineLoadToPB, routineLoadFromPB)
+	EncodeProgress, DecodeProgress       = codec(progressToPB, progressFromPB)
+	EncodeRemoval, DecodeRemoval         = codec(removalToPB, removalFromPB)
+)
 
-// DecodeTable reads EncodeTable's form.
-func DecodeTable(b []byte) (*Table, error) { return decode(b, &metapb.Table{}, tableFromPB) }
-
-// EncodeDatabase is a database in its wire form.
-func EncodeDatabase(d *Database) ([]byte, error) { return marshal(databaseToPB(d)) }
-
-// DecodeDatabase reads EncodeDatabase's form.
-func DecodeDatabase(b []byte) (*Database, error) {
-	return decode(b, &metapb.Database{}, databaseFromPB)
+func codec[T, M any, P interface {
+	*M
+	proto.Message
+}](toPB func(T) P, fromPB func(P) T) (func(T) ([]byte, error), func([]byte) (T, error)) {
+	return func(v T) ([]byte, error) { return marshal(toPB(v)) },
+		func(b []byte) (T, error) { return decode(b, P(new(M)), fromPB) }
 }
 
-// EncodeBackend is a BE in its wire form.
-func EncodeBackend(b *Backend) ([]byte, error) { return marshal(backendToPB(b)) }
-
-// DecodeBackend reads EncodeBackend's form.
-func DecodeBackend(b []byte) (*Backend, error) { return decode(b, &metapb.Backend{}, backendFromPB) }
-
-// EncodeFrontend is an FE in its wire form.
-func EncodeFrontend(f *Frontend) ([]byte, error) { return marshal(frontendToPB(f)) }
-
-// DecodeFrontend reads EncodeFrontend's form.
-func DecodeFrontend(b []byte) (*Frontend, error) {
-	return decode(b, &metapb.Frontend{}, frontendFromPB)
-}
-
-// EncodeUser is an account in its wire form.
-func EncodeUser(u *User) ([]byte, error) { return marshal(userToPB(u)) }
-
-// DecodeUser reads EncodeUser's form.
-func DecodeUser(b []byte) (*User, error) { return decode(b, &metapb.User{}, userFromPB) }
-
-// EncodeRole is a role in its wire form.
-func EncodeRole(r *Role) ([]byte, error) { return marshal(roleToPB(r)) }
-
-// DecodeRole reads EncodeRole's form.
-func DecodeRole(b []byte) (*Role, error) { return decode(b, &metapb.Role{}, roleFromPB) }
-
-// EncodeResource is what backends need of a resource, with its secrets.
-func EncodeResource(r *Resource) ([]byte, error) {
-	return marshal(resourceToPB(&Resource{ID: r.ID, Name: r.Name, Location: r.Location, Properties: r.Properties}))
-}
-
-// DecodeResource reads EncodeResource's form.
-func DecodeResource(b []byte) (*Resource, error) {
-	return decode(b, &metapb.Resource{}, resourceFromPB)
-}
-
-// EncodeRoutineLoad is a job in its wire form, with its secrets.
-func EncodeRoutineLoad(j *RoutineLoad) ([]byte, error) { return marshal(routineLoadToPB(j)) }
-
-// DecodeRoutineLoad reads EncodeRoutineLoad's form.
-func DecodeRoutineLoad(b []byte) (*RoutineLoad, error) {
-	return decode(b, &metapb.RoutineLoad{}, routineLoadFromPB)
-}
-
-// EncodeProgress is a batch's progress in its wire form.
-func EncodeProgress(p *Progress) ([]byte, error) { return marshal(progressToPB(p)) }
-
-// DecodeProgress reads EncodeProgress's form.
-func DecodeProgress(b []byte) (*Progress, error) {
-	return decode(b, &metapb.Progress{}, progressFromPB)
+// resourceForBackends leaves out what only frontends need.
+func resourceForBackends(r *Resource) *metapb.Resource {
+	return resourceToPB(&Resource{ID: r.ID, Name: r.Name, Location: r.Location, Properties: r.Properties})
 }
 
 // marshal is deterministic: maps are sorted.

@@ -11,14 +11,6 @@ var (
 	deletionToPB, deletionFromPB = converters[Deletion, *metapb.Deletion]()
 )
 
-// EncodeRemoval is a removal in its wire form.
-func EncodeRemoval(r *txn.Removal) ([]byte, error) { return marshal(removalToPB(r)) }
-
-// DecodeRemoval reads EncodeRemoval's form.
-func DecodeRemoval(b []byte) (*txn.Removal, error) {
-	return decode(b, &metapb.Removal{}, removalFromPB)
-}
-
 // EncodeResult is an answer in its wire form, for nodes that forward commands.
 func EncodeResult(r *Result) ([]byte, error) { return marshal(resultToPB(r)) }
 
