@@ -58,18 +58,3 @@ func (a *answers) add(id [16]byte, ans *answer) {
 		a.order = a.order[1:]
 	}
 }
-
-// identified is an answer with its request id.
-type identified struct {
-	id [16]byte
-	*answer
-}
-
-// list is the queue as a new slice, for snapshots.
-func (a *answers) list() []identified {
-	out := make([]identified, len(a.order))
-	for i, id := range a.order {
-		out[i] = identified{id, a.byID[id]}
-	}
-	return out
-}

@@ -59,6 +59,7 @@ func CopyOf(v Viewer) (c *State) {
 	return c
 }
 
+// copyCatalog shares no map with s, and has neither transactions nor the places of partitions.
 func (s *State) copyCatalog() *State {
 	c := new(*s)
 	c.leaps, c.recycledDBs = slices.Clone(s.leaps), slices.Clone(s.recycledDBs)
@@ -74,6 +75,7 @@ func (s *State) copyCatalog() *State {
 	c.routineLoads, c.policies = maps.Clone(s.routineLoads), maps.Clone(s.policies)
 	c.answers = answers{}
 	c.requests, c.erasures = nil, nil
-	c.tablets, c.chunks = nil, nil
+	c.places, c.tablets, c.chunks = nil, nil, nil
+	c.book, c.BookReader = nil, nil
 	return c
 }

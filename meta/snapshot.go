@@ -2,6 +2,7 @@ package meta
 
 import (
 	"bufio"
+	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
@@ -26,80 +27,51 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Snapshot is a State at one moment. Taking it copies maps of pointers, not
 // objects; writing it may continue beside further calls of Apply.
 type Snapshot struct {
-	head      *metapb.SnapshotHead
-	databases []*Database
-	tables    []*Table
-	views     []*Table
-	recycled  []*RecycledTable
-	backends  []*Backend
-	frontends []*Frontend
-	users     []*User
-	roles     []*Role
-	vars      map[string]string
-	config    map[string]string
-	answers   []identified
-	requests  []frontendRequests
-	txns      *txn.Image
-
-	recycledDBs  []*RecycledDatabase
-	repositories []*Repository
-	backupJobs   []*BackupJob
-	routineLoads []*RoutineLoad
-	locks        NamedLocks
-	resources    []*Resource
-	folders      []*Resource // of dropped resources
-	policies     []*StoragePolicy
-	chunks       []*txn.Txn
-}
-
-type frontendRequests struct {
-	id string
-	requests
+	// catalog is from copyCatalog, and also has the answers to requests.
+	catalog *State
+	txns    *txn.Image
+	chunks  []*txn.Txn
 }
 
 // Snapshot is the State now. The State must not be changed during the call.
 func (s *State) Snapshot() *Snapshot {
-	img := s.book.Image()
-	var asked []frontendRequests
+	c := s.copyCatalog()
+	c.answers = answers{maps.Clone(s.answers.byID), slices.Clone(s.answers.order)}
+	c.requests = map[string]*requests{}
 	for id, r := range s.requests {
-		asked = append(asked, frontendRequests{id, requests{r.done, maps.Clone(r.answers)}})
+		c.requests[id] = &requests{r.done, maps.Clone(r.answers)}
 	}
 	var chunks []*txn.Txn
 	for _, table := range slices.Sorted(maps.Keys(s.chunks)) {
 		chunks = append(chunks, s.chunks[table].records...)
 	}
-	return &Snapshot{
-		head: &metapb.SnapshotHead{
-			Index: s.index, CatalogIndex: s.catalogIndex, ClusterId: s.clusterID, MetaEpoch: s.metaEpoch,
-			FeatureLevel: s.featureLevel, NextId: s.nextID, NextTxnId: img.NextID,
-			Clock: img.Clock, Term: img.Term, TermMs: img.TermMs,
-			Leaps: each(s.leaps, func(l leap) *metapb.Leap {
-				return &metapb.Leap{Id: l.id, NextId: l.nextID, NextTxnId: l.nextTxn}
-			}),
-			Found: each(slices.Sorted(maps.Keys(s.found)), func(table int64) *metapb.FoundGroups {
-				return &metapb.FoundGroups{TableId: table, Groups: slices.Clip(s.found[table])}
-			}),
-		},
-		recycledDBs: s.RecycledDatabases(),
-		databases:   slices.Collect(maps.Values(s.dbs)), tables: slices.Collect(maps.Values(s.tables)),
-		recycled: slices.Collect(maps.Values(s.recycled)), backends: slices.Collect(maps.Values(s.backends)),
-		frontends: slices.Collect(maps.Values(s.frontends)), users: slices.Collect(maps.Values(s.users)),
-		roles: slices.Collect(maps.Values(s.roles)), views: slices.Collect(maps.Values(s.views)),
-		vars: s.vars, config: s.config, answers: s.answers.list(), requests: asked, txns: img,
-		repositories: s.Repositories(), backupJobs: s.BackupJobs(), routineLoads: s.RoutineLoads(), locks: s.locks,
-		resources: s.Resources(), folders: s.rememberedFolders(), policies: s.StoragePolicies(), chunks: chunks,
-	}
+	return &Snapshot{c, s.book.Image(), chunks}
 }
 
 // Index is the raft index of the last command in the snapshot.
-func (s *Snapshot) Index() uint64 { return s.head.GetIndex() }
+func (s *Snapshot) Index() uint64 { return s.catalog.index }
 
 // Write writes the snapshot. Equal States give equal bytes.
-func (s *Snapshot) Write(out io.Writer) error {
+func (s *Snapshot) Write(out io.Writer) error { return s.write(out, answerToPB) }
+
+// Hash is the same for States that decide alike: the wording of errors, which the State
+// remembers for repeats, is not part of it.
+func (s *Snapshot) Hash() ([sha256.Size]byte, error) {
+	h := sha256.New()
+	err := s.write(h, func(a *answer) *metapb.Answer {
+		p := answerToPB(a)
+		p.Msg = ""
+		return p
+	})
+	return [sha256.Size]byte(h.Sum(nil)), err
+}
+
+func (s *Snapshot) write(out io.Writer, toPB func(*answer) *metapb.Answer) error {
 	w := &recordWriter{w: bufio.NewWriterSize(out, 1<<16)}
-	w.raw(append([]byte(snapshotMagic), SnapshotVersion))
-	w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Head{Head: s.head}})
-	s.writeCatalog(w)
+	_, w.err = w.w.Write(append([]byte(snapshotMagic), SnapshotVersion))
+	w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Head{Head: s.head()}})
+	s.catalog.writeCatalog(w)
+	s.catalog.writeAnswers(w, toPB)
 	s.writeTxns(w)
 	w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_End{End: &metapb.SnapshotEnd{Records: w.records}}})
 	if w.err == nil {
@@ -111,32 +83,47 @@ func (s *Snapshot) Write(out io.Writer) error {
 	return nil
 }
 
-func (s *Snapshot) writeCatalog(w *recordWriter) {
-	for _, d := range sortedBy(slices.Values(s.databases), func(d *Database) int64 { return d.ID }) {
+func (s *Snapshot) head() *metapb.SnapshotHead {
+	c, img := s.catalog, s.txns
+	return &metapb.SnapshotHead{
+		Index: c.index, CatalogIndex: c.catalogIndex, ClusterId: c.clusterID, MetaEpoch: c.metaEpoch,
+		FeatureLevel: c.featureLevel, NextId: c.nextID, NextTxnId: img.NextID,
+		Clock: img.Clock, Term: img.Term, TermMs: img.TermMs,
+		Leaps: each(c.leaps, func(l leap) *metapb.Leap {
+			return &metapb.Leap{Id: l.id, NextId: l.nextID, NextTxnId: l.nextTxn}
+		}),
+		Found: each(slices.Sorted(maps.Keys(c.found)), func(table int64) *metapb.FoundGroups {
+			return &metapb.FoundGroups{TableId: table, Groups: c.found[table]}
+		}),
+	}
+}
+
+func (s *State) writeCatalog(w *recordWriter) {
+	for _, d := range sortedBy(maps.Values(s.dbs), func(d *Database) int64 { return d.ID }) {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Database{Database: databaseToPB(d)}})
 	}
-	for _, t := range sortedBy(slices.Values(s.tables), func(t *Table) int64 { return t.ID }) {
+	for _, t := range sortedBy(maps.Values(s.tables), func(t *Table) int64 { return t.ID }) {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Table{Table: tableToPB(t)}})
 	}
-	for _, v := range sortedBy(slices.Values(s.views), func(v *Table) int64 { return v.ID }) {
+	for _, v := range sortedBy(maps.Values(s.views), func(v *Table) int64 { return v.ID }) {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_View{View: tableToPB(v)}})
 	}
-	for _, r := range sortedBy(slices.Values(s.recycled), func(r *RecycledTable) int64 { return r.Table.ID }) {
+	for _, r := range s.RecycledTables() {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Recycled{Recycled: recycledToPB(r)}})
 	}
 	for _, d := range s.recycledDBs {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_RecycledDatabase{RecycledDatabase: recycledDatabaseToPB(d)}})
 	}
-	for _, b := range sortedBy(slices.Values(s.backends), func(b *Backend) int64 { return b.ID }) {
+	for _, b := range s.Backends() {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Backend{Backend: backendToPB(b)}})
 	}
-	for _, f := range sortedBy(slices.Values(s.frontends), func(f *Frontend) string { return f.ID }) {
+	for _, f := range sortedBy(maps.Values(s.frontends), func(f *Frontend) string { return f.ID }) {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Frontend{Frontend: frontendToPB(f)}})
 	}
-	for _, u := range sortedBy(slices.Values(s.users), func(u *User) string { return u.Name }) {
+	for _, u := range s.Users() {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_User{User: userToPB(u)}})
 	}
-	for _, r := range sortedBy(slices.Values(s.roles), func(r *Role) string { return r.Name }) {
+	for _, r := range s.Roles() {
 		if !systemRole(r.Name) { // each State has those
 			w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Role{Role: roleToPB(r)}})
 		}
@@ -147,32 +134,44 @@ func (s *Snapshot) writeCatalog(w *recordWriter) {
 	for _, k := range slices.Sorted(maps.Keys(s.config)) {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Config{Config: &metapb.Setting{Name: k, Value: s.config[k]}}})
 	}
-	for _, r := range s.repositories {
+	for _, r := range s.Repositories() {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Repository{Repository: repositoryToPB(r)}})
 	}
-	for _, j := range s.backupJobs {
+	for _, j := range s.BackupJobs() {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_BackupJob{BackupJob: backupJobToPB(j)}})
 	}
-	for _, j := range s.routineLoads {
+	for _, j := range s.RoutineLoads() {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_RoutineLoad{RoutineLoad: routineLoadToPB(j)}})
 	}
 	if len(s.locks.Leases) > 0 {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_NamedLocks{NamedLocks: namedLocksToPB(&s.locks)}})
 	}
-	for _, r := range s.folders {
+	for _, r := range s.rememberedFolders() {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_DroppedResource{DroppedResource: resourceToPB(r)}})
 	}
-	for _, r := range s.resources {
+	for _, r := range s.Resources() {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Resource{Resource: resourceToPB(r)}})
 	}
-	for _, p := range s.policies {
+	for _, p := range s.StoragePolicies() {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_StoragePolicy{StoragePolicy: policyToPB(p)}})
 	}
-	for _, a := range s.answers {
-		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Answer{Answer: a.toPB()}})
+}
+
+func (s *State) writeAnswers(w *recordWriter, toPB func(*answer) *metapb.Answer) {
+	for _, id := range s.answers.order {
+		a := toPB(s.answers.byID[id])
+		a.RequestId = idToPB(id)
+		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Answer{Answer: a}})
 	}
-	for _, r := range sortedBy(slices.Values(s.requests), func(r frontendRequests) string { return r.id }) {
-		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Requests{Requests: r.toPB()}})
+	for _, frontend := range slices.Sorted(maps.Keys(s.requests)) {
+		r := s.requests[frontend]
+		p := &metapb.Requests{Frontend: frontend, Done: r.done}
+		for _, seq := range slices.Sorted(maps.Keys(r.answers)) {
+			a := toPB(r.answers[seq])
+			a.Seq = seq
+			p.Answers = append(p.Answers, a)
+		}
+		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Requests{Requests: p}})
 	}
 }
 
@@ -207,12 +206,6 @@ type recordWriter struct {
 	err     error
 }
 
-func (w *recordWriter) raw(b []byte) {
-	if w.err == nil {
-		_, w.err = w.w.Write(b)
-	}
-}
-
 func (w *recordWriter) record(r *metapb.SnapshotRecord) {
 	if w.err != nil {
 		return
@@ -224,8 +217,8 @@ func (w *recordWriter) record(r *metapb.SnapshotRecord) {
 	}
 	frame := binary.AppendUvarint(nil, uint64(len(payload)))
 	frame = binary.LittleEndian.AppendUint32(frame, crc32.Checksum(payload, castagnoli))
-	w.raw(frame)
-	w.raw(payload)
+	_, _ = w.w.Write(frame) // the next Write repeats an error
+	_, w.err = w.w.Write(payload)
 	w.records++
 }
 
@@ -253,22 +246,6 @@ func versionsFromPB(p *metapb.PartitionState) txn.PartitionImage {
 			return txn.MissingImage{TabletID: m.GetTabletId(), BackendID: m.GetBackendId(), Versions: m.GetVersions()}
 		}),
 	}
-}
-
-func (a identified) toPB() *metapb.Answer {
-	p := answerToPB(a.answer)
-	p.RequestId = idToPB(a.id)
-	return p
-}
-
-func (r *frontendRequests) toPB() *metapb.Requests {
-	p := &metapb.Requests{Frontend: r.id, Done: r.done}
-	for _, seq := range slices.Sorted(maps.Keys(r.answers)) {
-		a := answerToPB(r.answers[seq])
-		a.Seq = seq
-		p.Answers = append(p.Answers, a)
-	}
-	return p
 }
 
 func answerToPB(a *answer) *metapb.Answer {
