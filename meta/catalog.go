@@ -12,6 +12,12 @@ import (
 // a new object in the place of the old one, so that a reader may keep a
 // pointer as long as it likes without a lock.
 
+// edit puts a copy in the place of an object that exists, and returns the copy for the running command to change.
+func edit[K comparable, V any](objects map[K]*V, key K) *V {
+	objects[key] = new(*objects[key])
+	return objects[key]
+}
+
 // InformationSchema is the database whose tables describe all others. It is in no State:
 // frontends have its rows.
 const InformationSchema = "information_schema"

@@ -88,9 +88,8 @@ func (s *State) noteErasure(partitionID int64) {
 // recordErasures ends a command. Thousands of partitions may go at once, and each resource is copied only once.
 func (s *State) recordErasures() {
 	for name, ids := range s.erasures {
-		r := *s.resources[name]
+		r := edit(s.resources, name)
 		r.ErasedAt = s.withErased(r.ErasedAt, ids)
-		s.resources[name] = &r
 	}
 	clear(s.erasures)
 }
@@ -110,8 +109,7 @@ func (s *State) withErased(old map[int64]int64, ids []int64) map[int64]int64 {
 func (s *State) changeResource(id int64, change func(*Resource)) (Result, error) {
 	for name, old := range s.resources {
 		if old.ID == id {
-			s.resources[name] = new(*old)
-			change(s.resources[name])
+			change(edit(s.resources, name))
 			return Result{}, nil
 		}
 	}
@@ -205,9 +203,7 @@ func (c *SetDirectory) apply(s *State) (Result, error) {
 	if f.Directory != "" && f.Directory != c.Directory {
 		s.doubtFolders(FolderCopied)
 	}
-	next := *f
-	next.Directory = c.Directory
-	s.frontends[f.ID] = &next
+	edit(s.frontends, f.ID).Directory = c.Directory
 	return Result{}, nil
 }
 
@@ -216,8 +212,7 @@ func (s *State) doubtFolders(reason Ownership) {
 	for _, resources := range []map[string]*Resource{s.resources, s.droppedResources} {
 		for key, r := range resources {
 			if r.Ownership == FolderOwned {
-				resources[key] = new(*r)
-				resources[key].Ownership = reason
+				edit(resources, key).Ownership = reason
 			}
 		}
 	}

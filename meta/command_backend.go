@@ -122,13 +122,12 @@ func (c *RegisterBackend) apply(s *State) (Result, error) {
 // address is not an identity. It has none until it registers again, and counts as
 // dead.
 func (s *State) leaveAddress(holder *Backend, to int64) {
-	next := *holder
+	next := edit(s.backends, holder.ID)
 	if next.Alive {
 		next.Alive, next.DownSinceFSM = false, s.Clock()
 	}
 	next.ErrMsg = fmt.Sprintf("backend %d now uses its address %s:%d: it has no address until it registers again", to, holder.Host, holder.HeartbeatPort)
 	next.Host, next.HTTPPort, next.RPCPort, next.HeartbeatPort = "", 0, 0, 0
-	s.backends[next.ID] = &next
 }
 
 // BackendAt is the BE that operators know by an address, nil if there is none.
@@ -229,12 +228,11 @@ func (c *SetBackendAlive) apply(s *State) (Result, error) {
 	if err := s.checkBoot(c.ID, c.BootEpoch); err != nil {
 		return Result{}, err
 	}
-	next := *b
+	next := edit(s.backends, b.ID)
 	next.Alive, next.ErrMsg = c.Alive, c.ErrMsg
 	if b.Alive && !c.Alive {
 		next.DownSinceFSM = s.Clock()
 	}
-	s.backends[c.ID] = &next
 	return Result{ID: c.ID}, nil
 }
 
@@ -249,9 +247,7 @@ func (c *DecommissionBackend) apply(s *State) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	next := *b
-	next.Decommissioned = !c.Cancel
-	s.backends[c.ID] = &next
+	edit(s.backends, b.ID).Decommissioned = !c.Cancel
 	return Result{ID: c.ID, Count: s.book.GroupCount(c.ID)}, nil
 }
 

@@ -54,10 +54,8 @@ type SetGlobalVar struct {
 func (c *SetGlobalVar) apply(s *State) (Result, error) {
 	s.vars = with(s.vars, c.Name, c.Value)
 	if s.has(ruleAccounts) && isPasswordVar(c.Name) {
-		for name, u := range s.users {
-			next := *u
-			s.applyPasswordRules(&next, c.WallMs)
-			s.users[name] = &next
+		for name := range s.users {
+			s.applyPasswordRules(edit(s.users, name), c.WallMs)
 		}
 	}
 	return Result{}, nil

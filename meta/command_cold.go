@@ -242,9 +242,7 @@ func (c *SetDatabasePolicy) apply(s *State) (Result, error) {
 	if err := cmp.Or(err, s.checkPolicy("", c.Policy)); err != nil {
 		return Result{}, err
 	}
-	next := *d
-	next.StoragePolicy = c.Policy
-	s.dbs[d.ID] = &next
+	edit(s.dbs, d.ID).StoragePolicy = c.Policy
 	return Result{ID: d.ID}, nil
 }
 

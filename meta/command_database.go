@@ -48,9 +48,7 @@ func (c *AlterDatabase) apply(s *State) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	next := *d
-	next.TTL = c.TTL
-	s.dbs[d.ID] = &next
+	edit(s.dbs, d.ID).TTL = c.TTL
 	return Result{ID: d.ID}, nil
 }
 

@@ -70,14 +70,13 @@ func (c *EndIndexBuild) apply(s *State) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	next := *t
+	next := edit(s.tables, t.ID)
 	next.IndexBuilds = slices.Clone(t.IndexBuilds)
 	for i := range next.IndexBuilds {
 		if b := &next.IndexBuilds[i]; !b.Ended && slices.Contains(c.JobIDs, b.ID) {
 			b.Ended, b.EndMs, b.Failure = true, c.WallMs, c.Failure
 		}
 	}
-	s.tables[t.ID] = &next
 	return Result{ID: t.ID}, nil
 }
 

@@ -47,11 +47,10 @@ func (c *PutRoutineLoad) apply(s *State) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	next := *old
+	next := edit(s.routineLoads, j.ID)
 	next.User, next.Comment, next.Clauses, next.Properties, next.Source, next.Secrets = j.User, j.Comment, j.Clauses, j.Properties, j.Source, j.Secrets
 	next.TopicID, next.NamedPartitions, next.Cursors = j.TopicID, j.NamedPartitions, j.Cursors
 	next.Epoch++
-	s.routineLoads[j.ID] = &next
 	return Result{ID: j.ID}, nil
 }
 
@@ -147,10 +146,9 @@ func (s *State) cancelRoutineLoads(tableID, wallMs int64) {
 // moveRoutineLoads gives jobs to the table that takes the name of theirs.
 func (s *State) moveRoutineLoads(jobs []*RoutineLoad, tableID int64) {
 	for _, j := range jobs {
-		next := *j
+		next := edit(s.routineLoads, j.ID)
 		next.TableID = tableID
 		next.Epoch++
-		s.routineLoads[j.ID] = &next
 	}
 }
 

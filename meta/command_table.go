@@ -135,14 +135,12 @@ func (s *State) putTable(t *Table) {
 
 // putKept is putTable for a table that may be in the recycle bin.
 func (s *State) putKept(t *Table) {
-	r := s.recycled[t.ID]
-	if r == nil {
+	if s.recycled[t.ID] == nil {
 		s.putTable(t)
 		return
 	}
 	s.noteLostPartitions(t)
-	r = new(*r)
-	r.Table, s.recycled[t.ID] = t, r
+	edit(s.recycled, t.ID).Table = t
 	s.place(t)
 }
 
@@ -221,9 +219,7 @@ func (s *State) erase(r *RecycledTable, wallMs int64) {
 	}
 	delete(s.overwritten, r.Table.ID)
 	delete(s.chunks, r.Table.ID)
-	next := *r
-	next.Erased = true
-	s.recycled[r.Table.ID] = &next
+	edit(s.recycled, r.Table.ID).Erased = true
 }
 
 // sweepRecycled erases dropped tables whose time is over and removes the
@@ -457,9 +453,8 @@ func (c *ReserveIDs) apply(s *State) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	next := *t
+	next := edit(s.tables, t.ID)
 	next.AutoReserved = max(t.AutoReserved, c.Through)
 	next.AutoFence = max(t.AutoFence, c.Fence)
-	s.tables[t.ID] = &next
 	return Result{ID: t.ID}, nil
 }

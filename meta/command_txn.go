@@ -110,9 +110,7 @@ func (c *BeginTxn) apply(s *State) (Result, error) {
 // used notes that a BE wrote while its directories remembered a boot epoch.
 func (s *State) used(backendID int64, epoch uint64) {
 	if b := s.backends[backendID]; b != nil && b.UsedEpoch < epoch {
-		next := *b
-		next.UsedEpoch = epoch
-		s.backends[b.ID] = &next
+		edit(s.backends, b.ID).UsedEpoch = epoch
 	}
 }
 

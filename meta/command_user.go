@@ -218,9 +218,7 @@ func (c *DropRole) apply(s *State) (Result, error) {
 	delete(s.roles, c.Name)
 	for name, u := range s.users {
 		if slices.Contains(u.Roles, c.Name) {
-			next := *u
-			next.Roles = without(u.Roles, []string{c.Name})
-			s.users[name] = &next
+			edit(s.users, name).Roles = without(u.Roles, []string{c.Name})
 		}
 	}
 	return Result{}, nil
@@ -260,13 +258,10 @@ func without(list, names []string) []string {
 }
 
 func (s *State) changeUser(name string, change func(*User)) (Result, error) {
-	u := s.users[name]
-	if u == nil {
+	if s.users[name] == nil {
 		return Result{}, unknownUser(name)
 	}
-	next := *u
-	change(&next)
-	s.users[name] = &next
+	change(edit(s.users, name))
 	return Result{}, nil
 }
 

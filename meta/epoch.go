@@ -46,13 +46,12 @@ func (s *State) StartEpoch(frontend string) {
 func (s *State) leapTables() {
 	const schemaLeap = 1 << 16
 	for id, t := range s.tables {
-		next := *t
+		next := edit(s.tables, id)
 		next.SchemaVersion += schemaLeap
 		next.NextColumnID += schemaLeap
 		if t.AutoColumn() >= 0 {
 			next.AutoReserved += min(idLeap, (t.MaxAutoID()-max(t.AutoReserved, 0))/4)
 		}
-		s.tables[id] = &next
 	}
 }
 

@@ -24,13 +24,12 @@ func (c *SetQuota) apply(s *State) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	next := *d
+	next := edit(s.dbs, d.ID)
 	if c.Replicas {
 		next.ReplicaQuota = c.Limit
 	} else {
 		next.DataQuota, next.Full = c.Limit, c.Full
 	}
-	s.dbs[d.ID] = &next
 	return Result{ID: d.ID}, nil
 }
 
@@ -45,9 +44,7 @@ func (c *MarkFull) apply(s *State) (Result, error) {
 	if d == nil || d.DataQuota != c.DataQuota {
 		return Result{}, doriserr.New(doriserr.Conflict, "the quota of database %d has changed in the meantime", c.DatabaseID)
 	}
-	next := *d
-	next.Full = c.Full
-	s.dbs[d.ID] = &next
+	edit(s.dbs, d.ID).Full = c.Full
 	return Result{ID: d.ID}, nil
 }
 

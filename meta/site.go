@@ -37,16 +37,12 @@ func (c *SetSite) apply(s *State) (Result, error) {
 		if f == nil {
 			return Result{}, doriserr.New(doriserr.Conflict, "frontend %s is not registered", c.Frontend)
 		}
-		next := *f
-		next.Site = c.Site
-		s.frontends[f.ID] = &next
+		edit(s.frontends, f.ID).Site = c.Site
 		return Result{}, nil
 	}
 	if err := s.checkBoot(c.BackendID, c.BootEpoch); err != nil {
 		return Result{}, err
 	}
-	next := *s.backends[c.BackendID]
-	next.Site = c.Site
-	s.backends[next.ID] = &next
-	return Result{ID: next.ID}, nil
+	edit(s.backends, c.BackendID).Site = c.Site
+	return Result{ID: c.BackendID}, nil
 }
