@@ -265,9 +265,7 @@ func (c *ModifyBackend) apply(s *State) (Result, error) {
 	next := *b
 	next.Tags = slices.Clone(b.Tags)
 	for _, t := range c.Tags {
-		switch t.Key {
-		case TagPublicEndpoint, TagPrivateEndpoint:
-		default:
+		if t.Key != TagPublicEndpoint && t.Key != TagPrivateEndpoint {
 			return Result{}, doriserr.New(doriserr.BadProperty, "unknown backend property tag.%s", t.Key)
 		}
 		next.Tags = slices.DeleteFunc(next.Tags, func(o Tag) bool { return o.Key == t.Key })
@@ -297,7 +295,7 @@ func (c *DropBackend) apply(s *State) (Result, error) {
 		return Result{}, err
 	}
 	if !c.Force {
-		replicas, groups := s.replicasOn(c.ID), s.neededWALs(c.ID)
+		replicas, groups := s.ReplicasOn(c.ID), s.neededWALs(c.ID)
 		if replicas > 0 || groups > 0 {
 			return Result{Count: groups}, doriserr.New(doriserr.Blocked,
 				"backend %d still has %d replicas and %d unfinished WALs", b.ID, replicas, groups)
@@ -355,17 +353,5 @@ func (s *State) needing(backendID int64, living bool) map[int64]bool {
 	return ids
 }
 
-// replicasOn counts the replicas on a BE, those of recycled tables included.
-func (s *State) replicasOn(backendID int64) int {
-	n := 0
-	for _, p := range s.allPlaces() {
-		for _, of := range []map[int64][]int64{p.holders, p.cloning} {
-			for _, backends := range of {
-				if slices.Contains(backends, backendID) {
-					n++
-				}
-			}
-		}
-	}
-	return n
-}
+// ReplicasOn counts the replicas on a BE, those of recycled tables included.
+func (s *State) ReplicasOn(backendID int64) int { return len(s.tabletsOf(backendID)) }

@@ -95,15 +95,19 @@ type DropFrontend struct {
 }
 
 func (c *DropFrontend) apply(s *State) (Result, error) {
-	switch fe := s.Frontend(c.ID); {
-	case fe == nil: // a repeat
-	case fe.Expected():
-		delete(s.frontends, c.ID)
-	default:
-		s.frontends[c.ID] = &Frontend{ID: c.ID, Dropped: true}
-		delete(s.requests, c.ID)
-	}
+	s.dropFrontend(c.ID)
 	return Result{}, nil
+}
+
+func (s *State) dropFrontend(id string) {
+	switch fe := s.Frontend(id); {
+	case fe == nil: // it is dropped already
+	case fe.Expected():
+		delete(s.frontends, id)
+	default:
+		s.frontends[id] = &Frontend{ID: id, Dropped: true}
+		delete(s.requests, id)
+	}
 }
 
 // FrontendAt is the FE that listens for raft at an address (host:port), nil if

@@ -330,8 +330,7 @@ func (s *State) tabletsOn(partitionID, backendID int64) []int64 {
 // Copiers are the live backends from which a tablet can be copied as of a version, in the
 // order of its replicas.
 func (s *State) Copiers(partitionID, tabletID, version int64) (backends []*Backend) {
-	holders, _ := placement{s}.Holders(partitionID, tabletID)
-	for _, id := range holders {
+	for _, id := range s.TabletBackends(partitionID, tabletID) {
 		if be := s.backends[id]; be != nil && be.Alive && s.GapFree(partitionID, tabletID, id) >= version {
 			backends = append(backends, be)
 		}

@@ -2,6 +2,7 @@ package meta
 
 import (
 	"fmt"
+	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/meta/txn"
@@ -43,7 +44,7 @@ func (c *FinishTwoPhase) apply(s *State) (Result, error) {
 		}
 		commit := &txn.Commit{TxnID: t.ID, WallMs: c.WallMs}
 		if s.has(ruleFinishesOnSurvivors) {
-			commit.Alive = func(id int64) bool { return s.backends[id] != nil && s.backends[id].Alive }
+			commit.Alive = s.IsAlive
 		}
 		return s.commit(commit)
 	case !c.Commit && t.State.Undecided():
@@ -62,10 +63,8 @@ func notInState(t *txn.Txn, commit bool) string {
 		return fmt.Sprintf("transaction [%d] is already %s, could not abort.", t.ID, t.State)
 	case t.State == txn.Prepare:
 		return fmt.Sprintf("transaction [%d] is prepare, not pre-committed.", t.ID)
-	case t.State == txn.Committed:
-		return fmt.Sprintf("transaction [%d] is already committed, not pre-committed.", t.ID)
 	default:
-		return fmt.Sprintf("transaction [%d] is already visible, not pre-committed.", t.ID)
+		return fmt.Sprintf("transaction [%d] is already %s, not pre-committed.", t.ID, strings.ToLower(t.State.String()))
 	}
 }
 

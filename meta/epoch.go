@@ -29,14 +29,9 @@ func (s *State) StartEpoch(frontend string) {
 	s.leapTables()
 	s.distrustRoutineLoads()
 	s.doubtFolders(FolderRecovered)
-	for id, f := range s.frontends {
-		switch {
-		case id == frontend || f.Dropped:
-		case f.Expected():
-			delete(s.frontends, id)
-		default:
-			s.frontends[id] = &Frontend{ID: id, Dropped: true}
-			delete(s.requests, id)
+	for id := range s.frontends {
+		if id != frontend {
+			s.dropFrontend(id)
 		}
 	}
 }

@@ -136,9 +136,6 @@ func (s *State) NextDeadline() (ms int64, ok bool) {
 	return ms, ok
 }
 
-// ReplicasOn counts the replicas on a BE, those of recycled tables included.
-func (s *State) ReplicasOn(backendID int64) int { return s.replicasOn(backendID) }
-
 // placement shows the present catalog to the transaction rules.
 type placement struct{ s *State }
 

@@ -36,7 +36,7 @@ var mutations = []mutation{
 
 	{"meta-epochs: older metadata are not asked", "rpc/peer/hello.go", `case h.MetaEpoch > there.MetaEpoch && !joins && !looksAround:`, `case false:`, "rpc/peer", "TestWhoMaySpeakToWhom"},
 	{"meta-epochs: nor obeyed", "rpc/peer/hello.go", `case h.MetaEpoch < there.MetaEpoch && !joins && !registers:`, `case false:`, "rpc/peer", "TestWhoMaySpeakToWhom"},
-	{"meta-epochs: who was given up stays away", "meta/epoch.go", `s.frontends[id] = &Frontend{ID: id, Dropped: true}`, ``, "raftfsm", "TestRecover"},
+	{"meta-epochs: who was given up stays away", "meta/epoch.go", `if id != frontend {`, `if false {`, "raftfsm", "TestRecover"},
 	{"meta-epochs: a forgotten transaction is not gone", "meta/state_txn.go", ` && !s.Unreconciled(id)`, ``, "meta", "TestWhatMetadataForgotIsNotGone"},
 	{"meta-epochs: nor is a partition", "meta/epoch.go", `id >= l.id && id < l.nextID`, `false`, "meta", "TestWhatMetadataForgotIsNotGone"},
 	{"noticing-older-metadata: an index alone proves nothing", "raftfsm/loss.go", `e.AppendedAt.UnixNano() == m.WrittenNs`, `true`, "raftfsm", "TestACopyLacksLaterEntries"},
