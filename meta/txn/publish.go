@@ -173,25 +173,12 @@ func (b *Book) ReportWritten(txnID, partitionID, tabletID, backendID int64, rows
 	if t == nil {
 		return notFound(txnID)
 	}
-	i := slices.IndexFunc(t.Partitions, func(p PartitionCommit) bool { return p.PartitionID == partitionID })
-	p := b.part(partitionID)
-	if i < 0 || p == nil {
+	p, tc, version := b.part(partitionID), t.tablet(partitionID, tabletID), t.Version(partitionID)
+	if p == nil || tc == nil || tc.RowsetID != rowset || holds(tc, backendID) || version <= p.base {
 		return nil
 	}
-	pc := t.Partitions[i]
-	j := slices.IndexFunc(pc.Tablets, func(c TabletCommit) bool { return c.TabletID == tabletID })
-	if j < 0 || pc.Tablets[j].RowsetID != rowset || holds(&pc.Tablets[j], backendID) || pc.Version <= p.base {
-		return nil
-	}
-	tc := pc.Tablets[j]
-	tc.Backends = slices.Sorted(slices.Values(append(slices.Clone(tc.Backends), backendID)))
-	pc.Tablets = slices.Clone(pc.Tablets)
-	pc.Tablets[j] = tc
-	next := *t
-	next.Partitions = slices.Clone(t.Partitions)
-	next.Partitions[i] = pc
-	b.replace(t, &next)
-	p.dropMissing(replica{tabletID, backendID}, func(v int64) bool { return v == pc.Version })
+	b.replace(t, t.withHolder(partitionID, tabletID, backendID, true))
+	p.dropMissing(replica{tabletID, backendID}, func(v int64) bool { return v == version })
 	b.recheck(p, wallMs, place)
 	return nil
 }
@@ -227,25 +214,12 @@ func (b *Book) ReportRepaired(partitionID, tabletID, backendID, through, wallMs 
 // addHolder notes that a replica has a waiting version through a clone, which
 // counts as holding and publishing it.
 func (b *Book) addHolder(t *Txn, partitionID, tabletID, backendID int64) {
-	next := *t
+	next := t.withHolder(partitionID, tabletID, backendID, true)
 	// A backend that had none of the transaction's rows did not report its publish.
 	if i, found := slices.BinarySearch(t.Published, backendID); !found && !t.HoldsAny(backendID) {
 		next.Published = slices.Insert(slices.Clone(t.Published), i, backendID)
 	}
-	next.Partitions = slices.Clone(t.Partitions)
-	for i := range next.Partitions {
-		pc := &next.Partitions[i]
-		if pc.PartitionID != partitionID {
-			continue
-		}
-		pc.Tablets = slices.Clone(pc.Tablets)
-		for j := range pc.Tablets {
-			if tc := &pc.Tablets[j]; tc.TabletID == tabletID && !holds(tc, backendID) {
-				tc.Backends = slices.Sorted(slices.Values(append(slices.Clone(tc.Backends), backendID)))
-			}
-		}
-	}
-	b.replace(t, &next)
+	b.replace(t, next)
 }
 
 // Recheck looks whether a partition's next version became ready by a change of

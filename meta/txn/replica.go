@@ -14,9 +14,7 @@ func (b *Book) AddReplica(partitionID, tabletID, backendID int64) {
 	if p == nil {
 		return
 	}
-	for _, t := range b.Undecided() {
-		b.dropHolder(t, partitionID, tabletID, backendID)
-	}
+	b.dropHolder(partitionID, tabletID, backendID)
 	if i, found := slices.BinarySearch(p.holders, backendID); !found {
 		p.holders = slices.Insert(slices.Clone(p.holders), i, backendID)
 	}
@@ -39,22 +37,13 @@ func (b *Book) Empty(partitionID int64) bool {
 	return p == nil || p.committed == FirstVersion
 }
 
-// dropHolder notes that a backend has not what a transaction wrote into a tablet.
-func (b *Book) dropHolder(t *Txn, partitionID, tabletID, backendID int64) {
-	i := slices.IndexFunc(t.Partitions, func(p PartitionCommit) bool { return p.PartitionID == partitionID })
-	if i < 0 {
-		return
+// dropHolder notes that a backend lacks what the undecided transactions wrote into a tablet.
+func (b *Book) dropHolder(partitionID, tabletID, backendID int64) {
+	for _, t := range b.Undecided() {
+		if tc := t.tablet(partitionID, tabletID); tc != nil && holds(tc, backendID) {
+			b.replace(t, t.withHolder(partitionID, tabletID, backendID, false))
+		}
 	}
-	tablets := slices.Clone(t.Partitions[i].Tablets)
-	j := slices.IndexFunc(tablets, func(c TabletCommit) bool { return c.TabletID == tabletID })
-	if j < 0 || !holds(&tablets[j], backendID) {
-		return
-	}
-	tablets[j].Backends = slices.DeleteFunc(slices.Clone(tablets[j].Backends), func(h int64) bool { return h == backendID })
-	next := *t
-	next.Partitions = slices.Clone(t.Partitions)
-	next.Partitions[i].Tablets = tablets
-	b.replace(t, &next)
 }
 
 // CheckDrop refuses (Blocked) to take a replica that counts for majorities away
@@ -70,33 +59,15 @@ func (b *Book) CheckDrop(partitionID, tabletID, backendID int64, place Placement
 		return nil
 	}
 	left := slices.DeleteFunc(slices.Clone(holders), func(h int64) bool { return h == backendID })
-	need, complete := len(left)/2+1, 0
-	for _, h := range left {
-		if p.gapFreeThrough(replica{tabletID, h}, p.committed) {
-			complete++
-		}
-	}
-	if complete < need {
-		return doriserr.New(doriserr.Blocked, "tablet %d would have %d complete replicas of %d without that of backend %d", tabletID, complete, len(left), backendID)
+	need := len(left)/2 + 1
+	complete := slices.DeleteFunc(slices.Clone(left), func(h int64) bool { return !p.gapFreeThrough(replica{tabletID, h}, p.committed) })
+	if len(complete) < need {
+		return doriserr.New(doriserr.Blocked, "tablet %d would have %d complete replicas of %d without that of backend %d", tabletID, len(complete), len(left), backendID)
 	}
 	for id := range b.undecided {
-		t := b.txns[id] // has Partitions only if it is PRECOMMITTED
-		for i := range t.Partitions {
-			for j := range t.Partitions[i].Tablets {
-				tc := &t.Partitions[i].Tablets[j]
-				if tc.TabletID != tabletID {
-					continue
-				}
-				n := 0
-				for _, h := range left {
-					if holds(tc, h) && p.gapFreeThrough(replica{tabletID, h}, p.committed) {
-						n++
-					}
-				}
-				if n < need {
-					return doriserr.New(doriserr.Blocked, "transaction [%d] is pre-committed and needs the replica of tablet %d on backend %d", t.ID, tabletID, backendID)
-				}
-			}
+		lacks := func(h int64) bool { return !b.txns[id].Holds(partitionID, tabletID, h) } // only if it is PRECOMMITTED
+		if len(slices.DeleteFunc(slices.Clone(complete), lacks)) < need {
+			return doriserr.New(doriserr.Blocked, "transaction [%d] is pre-committed and needs the replica of tablet %d on backend %d", id, tabletID, backendID)
 		}
 	}
 	return nil
@@ -116,9 +87,7 @@ func (b *Book) TakeBack(partitionID, tabletID, backendID, through int64) {
 	if p == nil {
 		return
 	}
-	for _, t := range b.Undecided() {
-		b.dropHolder(t, partitionID, tabletID, backendID)
-	}
+	b.dropHolder(partitionID, tabletID, backendID)
 	if p.durable[backendID] > through {
 		p.durable[backendID] = through
 	}

@@ -1,5 +1,7 @@
 package txn
 
+import "slices"
+
 // Txn is what is known of one transaction. An object in a Book is immutable.
 type Txn struct {
 	ID, DBID, TableID int64
@@ -165,17 +167,40 @@ func (t *Txn) Closes() int64 {
 // Holds reports whether a backend is known to have the transaction's rows in a
 // tablet of a partition; a tablet without rows has them everywhere.
 func (t *Txn) Holds(partitionID, tabletID, backendID int64) bool {
+	tc := t.tablet(partitionID, tabletID)
+	return tc == nil || holds(tc, backendID)
+}
+
+// tablet is what the transaction wrote into a tablet, or nil.
+func (t *Txn) tablet(partitionID, tabletID int64) *TabletCommit {
 	for i := range t.Partitions {
 		if t.Partitions[i].PartitionID != partitionID {
 			continue
 		}
 		for j := range t.Partitions[i].Tablets {
 			if tc := &t.Partitions[i].Tablets[j]; tc.TabletID == tabletID {
-				return holds(tc, backendID)
+				return tc
 			}
 		}
 	}
-	return true
+	return nil
+}
+
+// withHolder is a copy of t in which a backend has, or lacks, the rows of a tablet, if there are any.
+func (t *Txn) withHolder(partitionID, tabletID, backendID int64, has bool) *Txn {
+	next := *t
+	next.Partitions = slices.Clone(t.Partitions)
+	if i := slices.IndexFunc(t.Partitions, func(p PartitionCommit) bool { return p.PartitionID == partitionID }); i >= 0 {
+		next.Partitions[i].Tablets = slices.Clone(t.Partitions[i].Tablets)
+	}
+	if tc := next.tablet(partitionID, tabletID); tc != nil {
+		tc.Backends = slices.DeleteFunc(slices.Clone(tc.Backends), func(h int64) bool { return h == backendID })
+		if has {
+			tc.Backends = append(tc.Backends, backendID)
+			slices.Sort(tc.Backends)
+		}
+	}
+	return &next
 }
 
 // HoldsAny reports whether a backend is known to have rows of the transaction.
