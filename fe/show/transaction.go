@@ -117,7 +117,7 @@ func (s *request) candidates(dbID int64, id, label string, onlyOpen bool) iter.S
 	if onlyOpen {
 		all = all.Open()
 	}
-	return all.Where(func(h txn.Head) bool { return h.DBID == dbID })
+	return all.Of(dbID)
 }
 
 // transactionColumn gives a transaction's values to a WHERE.

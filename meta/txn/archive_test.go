@@ -108,8 +108,7 @@ func TestTheArchiveAnswersAsAMapWould(t *testing.T) {
 			t.Fatalf("%+v is not found", want)
 		}
 	}
-	all := func(Head) bool { return true }
-	if !reflect.DeepEqual(slices.Collect(inOrder(nil, then, all)), wantThen) || !reflect.DeepEqual(slices.Collect(inOrder(nil, a.copySegments(), all)), inOrderOf(model)) {
+	if !reflect.DeepEqual(slices.Collect(inOrder(nil, then, 0)), wantThen) || !reflect.DeepEqual(slices.Collect(inOrder(nil, a.copySegments(), 0)), inOrderOf(model)) {
 		t.Error("a copy of the segments does not have the transactions of its moment")
 	}
 	for id := range model {

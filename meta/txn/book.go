@@ -260,9 +260,7 @@ func (b *BookReader) begunBy(request [16]byte) int64 {
 }
 
 // Txns are the records of a database (0: of all) in id order: see Txn.Loads. It unpacks all of them, unlike TxnRecords.
-func (b *BookReader) Txns(dbID int64) []*Txn {
-	return slices.Collect(b.TxnRecords().Where(func(h Head) bool { return dbID == 0 || h.DBID == dbID }))
-}
+func (b *BookReader) Txns(dbID int64) []*Txn { return slices.Collect(b.TxnRecords().Of(dbID)) }
 
 // Committed are the records that wait to become VISIBLE, in id order.
 func (b *Book) Committed() []*Txn { return b.sorted(maps.Keys(b.committed)) }

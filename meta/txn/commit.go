@@ -3,6 +3,7 @@ package txn
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"dorisgo/doriserr"
 )
@@ -98,7 +99,7 @@ func (b *Book) Commit(r *Commit, place CommitPlacement) (*Txn, error) {
 	switch t.State {
 	case Committed, Visible:
 		if r.TwoPhase && t.PrecommitMs == 0 {
-			return t, doriserr.New(doriserr.TxnState, "transaction [%d] is already %s, not pre-committed.", t.ID, lower(t.State))
+			return t, doriserr.New(doriserr.TxnState, "transaction [%d] is already %s, not pre-committed.", t.ID, strings.ToLower(t.State.String()))
 		}
 		return t, nil
 	case Aborted:
@@ -287,19 +288,4 @@ func (b *Book) giveVersions(t *Txn, place Placement) {
 func holds(tc *TabletCommit, backend int64) bool {
 	_, ok := slices.BinarySearch(tc.Backends, backend)
 	return ok
-}
-
-func lower(s State) string {
-	switch s {
-	case Prepare:
-		return "prepare"
-	case Committed:
-		return "committed"
-	case Visible:
-		return "visible"
-	case Aborted:
-		return "aborted"
-	default:
-		return "pre-committed"
-	}
 }

@@ -37,9 +37,7 @@ type queueImage struct {
 }
 
 // AllTxns yields all transactions in id order.
-func (img *Image) AllTxns() iter.Seq[*Txn] {
-	return inOrder(img.Txns, img.segments, func(Head) bool { return true })
-}
+func (img *Image) AllTxns() iter.Seq[*Txn] { return inOrder(img.Txns, img.segments, 0) }
 
 // AddTxn adds a transaction to an image that is being read. It packs a settled one at once, since all of them
 // might not fit into memory otherwise.

@@ -3,6 +3,7 @@ package txn
 import (
 	"cmp"
 	"iter"
+	"maps"
 	"slices"
 )
 
@@ -15,11 +16,7 @@ type Records struct {
 
 // TxnRecords can be searched after the lock is released.
 func (b *BookReader) TxnRecords() Records {
-	r := Records{open: make([]*Txn, 0, len(b.txns)), segments: b.archive.copySegments()}
-	for _, t := range b.txns {
-		r.open = append(r.open, t)
-	}
-	return r
+	return Records{slices.AppendSeq(make([]*Txn, 0, len(b.txns)), maps.Values(b.txns)), b.archive.copySegments()}
 }
 
 func (a *archive) copySegments() []segment {
@@ -30,30 +27,27 @@ func (a *archive) copySegments() []segment {
 	return all
 }
 
-// Head is the part of a transaction that can be read without unpacking it.
-type Head struct{ DBID int64 }
-
-// Where yields the records that clients can see and whose heads are wanted, in id order: see Txn.Loads.
-func (r Records) Where(wanted func(Head) bool) iter.Seq[*Txn] {
-	open := slices.DeleteFunc(slices.Clone(r.open), func(t *Txn) bool {
-		return t.Forgotten || t.Unnamed() || !wanted(Head{t.DBID})
-	})
-	return inOrder(open, r.segments, wanted)
+// Of yields the records of a database (0: of all) that clients can see, in id order: see Txn.Loads.
+func (r Records) Of(dbID int64) iter.Seq[*Txn] {
+	open := slices.DeleteFunc(slices.Clone(r.open), func(t *Txn) bool { return t.Forgotten || t.Unnamed() || !t.isOf(dbID) })
+	return inOrder(open, r.segments, dbID)
 }
+
+func (t *Txn) isOf(dbID int64) bool { return dbID == 0 || t.DBID == dbID }
 
 // Open is without the settled records, whose Status is always VISIBLE.
 func (r Records) Open() Records { return Records{open: r.open} }
 
 func byID(a, b *Txn) int { return cmp.Compare(a.ID, b.ID) }
 
-// inOrder sorts open and merges it with the wanted transactions of some segments.
-func inOrder(open []*Txn, segments []segment, wanted func(Head) bool) iter.Seq[*Txn] {
+// inOrder sorts open and merges it with those transactions of some segments that are of a database (0: of all).
+func inOrder(open []*Txn, segments []segment, dbID int64) iter.Seq[*Txn] {
 	slices.SortFunc(open, byID)
 	segments = slices.SortedFunc(slices.Values(segments), func(a, b segment) int { return cmp.Compare(a.number, b.number) })
 	return func(yield func(*Txn) bool) {
 		rest := open
 		for _, s := range segments {
-			for _, t := range s.unpackWhere(wanted) {
+			for _, t := range s.unpackOf(dbID) {
 				for ; len(rest) > 0 && rest[0].ID < t.ID; rest = rest[1:] {
 					if !yield(rest[0]) {
 						return
@@ -68,13 +62,13 @@ func inOrder(open []*Txn, segments []segment, wanted func(Head) bool) iter.Seq[*
 	}
 }
 
-// unpackWhere returns them by id.
-func (s *segment) unpackWhere(wanted func(Head) bool) (found []*Txn) {
+// unpackOf returns them by id.
+func (s *segment) unpackOf(dbID int64) (found []*Txn) {
 	var t Txn
 	for i, slot := range s.slots {
 		p := s.reader(i)
 		p.head(&t)
-		if !s.isRemoved(slot) && wanted(Head{t.DBID}) {
+		if !s.isRemoved(slot) && t.isOf(dbID) {
 			found = append(found, s.unpack(i))
 		}
 	}

@@ -16,24 +16,16 @@ const (
 	Precommitted State = 5
 )
 
+var stateNames = map[State]string{
+	Unknown: "UNKNOWN", Prepare: "PREPARE", Committed: "COMMITTED", Visible: "VISIBLE", Aborted: "ABORTED", Precommitted: "PRECOMMITTED",
+}
+
 // String is the state as SHOW TRANSACTION prints it.
 func (s State) String() string {
-	switch s {
-	case Unknown:
-		return "UNKNOWN"
-	case Prepare:
-		return "PREPARE"
-	case Committed:
-		return "COMMITTED"
-	case Visible:
-		return "VISIBLE"
-	case Aborted:
-		return "ABORTED"
-	case Precommitted:
-		return "PRECOMMITTED"
-	default:
-		return fmt.Sprintf("STATE(%d)", uint8(s))
+	if name, ok := stateNames[s]; ok {
+		return name
 	}
+	return fmt.Sprintf("STATE(%d)", uint8(s))
 }
 
 // Final reports whether nothing follows the state.
