@@ -1,26 +1,13 @@
 package prop
 
-import (
-	"strconv"
-
-	"dorisgo/meta"
-)
-
 func parseBadRows(c *context, name, v string) (err error) {
 	c.p.BadRows.Keep, err = parseBool(name, v)
 	return err
 }
 
-func showBadRows(t *meta.Table) (string, bool) { return "true", t.Props.BadRows.Keep }
-
 func parseBadRowsDays(c *context, name, v string) (err error) {
 	c.p.BadRows.KeepDays, err = parseBetween(name, v, 1, 366)
 	return err
-}
-
-func showBadRowsDays(t *meta.Table) (string, bool) {
-	n := t.Props.BadRows.KeepDays
-	return strconv.Itoa(int(n)), n != 0
 }
 
 func parseBadRowsBytes(c *context, name, v string) error {
@@ -30,9 +17,4 @@ func parseBadRowsBytes(c *context, name, v string) error {
 	}
 	c.p.BadRows.MaxBytes = n
 	return nil
-}
-
-func showBadRowsBytes(t *meta.Table) (string, bool) {
-	n := t.Props.BadRows.MaxBytes
-	return strconv.FormatInt(n, 10), n != 0
 }

@@ -189,11 +189,6 @@ func parseRetentionCount(c *context, name, v string) error {
 	return err
 }
 
-func showRetentionCount(t *meta.Table) (string, bool) {
-	n := t.Props.Dynamic.RetentionCount
-	return strconv.Itoa(int(n)), n != 0
-}
-
 func parseRetentionBytes(c *context, name, v string) error {
 	if v == "-1" {
 		c.p.Dynamic.RetentionBytes = 0
@@ -205,11 +200,6 @@ func parseRetentionBytes(c *context, name, v string) error {
 	}
 	c.p.Dynamic.RetentionBytes = n
 	return nil
-}
-
-func showRetentionBytes(t *meta.Table) (string, bool) {
-	n := t.Props.Dynamic.RetentionBytes
-	return strconv.FormatInt(n, 10), n != 0
 }
 
 // HistoryOf is how many past periods get a partition.

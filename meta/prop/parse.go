@@ -1,7 +1,6 @@
 package prop
 
 import (
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,10 +20,8 @@ const (
 // oneOf accepts values that mean what we do anyway, without regard to case.
 func oneOf(values ...string) func(*context, string, string) error {
 	return func(_ *context, name, v string) error {
-		for _, ok := range values {
-			if strings.EqualFold(v, ok) {
-				return nil
-			}
+		if slices.ContainsFunc(values, func(ok string) bool { return strings.EqualFold(v, ok) }) {
+			return nil
 		}
 		return bad("Invalid %s: %s, must be %s", name, v, strings.Join(values, " or "))
 	}
@@ -146,20 +143,15 @@ func parseMergeOnWrite(c *context, name, v string) error {
 	return nil
 }
 
-func parseSingleReplicaCompaction(c *context, name, v string) error {
-	on, err := parseBool(name, v)
-	if on {
-		c.dropped(name, v, "each replica compacts its own files")
+// ignoredFlag accepts true with a warning that says why it has no effect.
+func ignoredFlag(why string) func(*context, string, string) error {
+	return func(c *context, name, v string) error {
+		on, err := parseBool(name, v)
+		if on {
+			c.dropped(name, v, why)
+		}
+		return err
 	}
-	return err
-}
-
-func parseLightDelete(c *context, name, v string) error {
-	on, err := parseBool(name, v)
-	if on {
-		c.dropped(name, v, "a DELETE removes the same rows either way")
-	}
-	return err
 }
 
 // StoragePolicy is the property that moves old partitions to S3.
@@ -182,7 +174,7 @@ func parsePartitionPolicy(c *context, _, v string) error {
 func parseLightSchemaChange(c *context, name, v string) error {
 	on, err := parseBool(name, v)
 	if err != nil {
-		return bad("light_schema_change must be `true` or `false`")
+		return err
 	}
 	if c.alter && !on {
 		return bad("Can not alter light_schema_change from true to false currently")
@@ -198,33 +190,6 @@ func parsePolicy(c *context, _, v string) error {
 	}
 	c.p.CompactionPolicy = v
 	return nil
-}
-
-// parsePositive reads a whole number of at least min.
-func parsePositive(name, v string, minimum int64) (int64, error) {
-	n, err := strconv.ParseInt(v, 10, 64)
-	if err != nil {
-		return 0, bad("Invalid %s format: %s, must be an integer of at least %d", name, v, minimum)
-	}
-	if n < minimum {
-		return 0, bad("%s can not be less than %d:%d", name, minimum, n)
-	}
-	return n, nil
-}
-
-func parseGoalSize(c *context, name, v string) (err error) {
-	c.p.TimeSeriesGoalSizeMB, err = parsePositive(name, v, 10)
-	return err
-}
-
-func parseFileCount(c *context, name, v string) (err error) {
-	c.p.TimeSeriesFileCount, err = parsePositive(name, v, 10)
-	return err
-}
-
-func parseTimeThreshold(c *context, name, v string) (err error) {
-	c.p.TimeSeriesTimeThresholdS, err = parsePositive(name, v, 60)
-	return err
 }
 
 func parseOnDuplicate(c *context, name, v string) error {
@@ -248,11 +213,11 @@ func parseDisableCompaction(c *context, name, v string) (err error) {
 // parseGroupNumber reads one of the two numbers of group commit. CREATE names
 // the interval in both its errors, as Doris does.
 func parseGroupNumber(c *context, name, v, expected string) (int32, error) {
-	n, err := strconv.ParseInt(v, 10, 64)
+	n, err := strconv.ParseInt(v, 10, 32)
 	switch {
-	case (err != nil || n > math.MaxInt32 || n < math.MinInt32) && c.alter:
+	case err != nil && c.alter:
 		return 0, bad("Invalid %s format: %s, must be %s", name, v, expected)
-	case err != nil || n > math.MaxInt32 || n < math.MinInt32:
+	case err != nil:
 		return 0, bad("parse group_commit_interval_ms format error: %s must be %s", name, expected)
 	case n <= 0:
 		return 0, bad("%s must be greater than 0: give %s", name, expected)
@@ -260,23 +225,17 @@ func parseGroupNumber(c *context, name, v, expected string) (int32, error) {
 	return int32(n), nil
 }
 
-func parseInterval(c *context, name, v string) error {
+func parseInterval(c *context, name, v string) (err error) {
 	if strings.EqualFold(v, autoInterval) {
 		c.p.GroupCommitIntervalMs = meta.AutoIntervalMs
 		return nil
 	}
-	n, err := parseGroupNumber(c, name, v, "a number of milliseconds, or auto")
-	if err == nil {
-		c.p.GroupCommitIntervalMs = n
-	}
+	c.p.GroupCommitIntervalMs, err = parseGroupNumber(c, name, v, "a number of milliseconds, or auto")
 	return err
 }
 
-func parseDataBytes(c *context, name, v string) error {
-	n, err := parseGroupNumber(c, name, v, "a number of bytes below 2 GiB")
-	if err == nil {
-		c.p.GroupCommitDataBytes = n
-	}
+func parseDataBytes(c *context, name, v string) (err error) {
+	c.p.GroupCommitDataBytes, err = parseGroupNumber(c, name, v, "a number of bytes below 2 GiB")
 	return err
 }
 
@@ -300,8 +259,6 @@ func parseMode(c *context, _, v string) error {
 
 func parseNoKeys(c *context, name, v string) error {
 	on, err := parseBool(name, v)
-	if err == nil {
-		c.p.EnableDuplicateNoKeys = on && c.Keys == meta.DuplicateKeys
-	}
+	c.p.EnableDuplicateNoKeys = on && c.Keys == meta.DuplicateKeys
 	return err
 }

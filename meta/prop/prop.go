@@ -59,22 +59,13 @@ func (c *context) dropped(name, v, why string) {
 
 // Defaults are the properties of a table that names none.
 func Defaults(t *Target) meta.Properties {
-	p := meta.Properties{
-		ReplicationNum: t.ReplicationNum, GroupCommitIntervalMs: meta.DefaultIntervalMs, GroupCommitDataBytes: 64 << 20, GroupCommitMode: meta.OffMode.String(),
+	return meta.Properties{
+		ReplicationNum: cmp.Or(t.ReplicationNum, DefaultReplicationNum), GroupCommitMode: meta.OffMode.String(),
+		GroupCommitIntervalMs: cmp.Or(t.IntervalMs, meta.DefaultIntervalMs), GroupCommitDataBytes: cmp.Or(max(t.DataBytes, 0), 64<<20),
 		LightSchemaChange: true, MergeOnWrite: t.Keys == meta.UniqueKeys, Compression: defaultCompression, StorageMedium: "hdd",
 		InvertedIndexFormat: "V3", CompactionPolicy: sizeBased,
 		TimeSeriesGoalSizeMB: 1024, TimeSeriesFileCount: 2000, TimeSeriesTimeThresholdS: 3600,
 	}
-	if p.ReplicationNum == 0 {
-		p.ReplicationNum = DefaultReplicationNum
-	}
-	if t.IntervalMs != 0 {
-		p.GroupCommitIntervalMs = t.IntervalMs
-	}
-	if t.DataBytes > 0 {
-		p.GroupCommitDataBytes = t.DataBytes
-	}
-	return p
 }
 
 // Create reads the PROPERTIES of CREATE TABLE. Keys are not case-sensitive;

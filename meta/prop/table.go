@@ -2,6 +2,7 @@ package prop
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"strconv"
 
@@ -29,8 +30,8 @@ var table = []entry{
 	{name: "default." + replicationAllocation, alterOnly: true, mutable: true, parse: parseAllocation},
 	{name: "default." + replicationNum, alterOnly: true, mutable: true, parse: parseReplicationNum},
 	{name: minLoadReplicas, mutable: true, parse: parseMinLoadReplicas, show: always("-1")},
-	{name: "bloom_filter_columns", mutable: true, parse: parseBloomFilter, show: nonEmpty(func(p *meta.Properties) string { return p.BloomFilterColumns })},
-	{name: "colocate_with", mutable: true, parse: parseColocateWith, show: nonEmpty(func(p *meta.Properties) string { return p.ColocateWith })},
+	{name: "bloom_filter_columns", mutable: true, parse: parseBloomFilter, show: unlessZero(func(p *meta.Properties) string { return p.BloomFilterColumns })},
+	{name: "colocate_with", mutable: true, parse: parseColocateWith, show: unlessZero(func(p *meta.Properties) string { return p.ColocateWith })},
 	{name: "is_being_synced", parse: oneOf("false"), show: always("false")},
 	dynamicFlag("enable", func(d *meta.Dynamic) *bool { return &d.Enable }),
 	dynamicEntry("time_unit", parseTimeUnit, func(d *meta.Dynamic) string { return string(d.Unit) }),
@@ -47,43 +48,43 @@ var table = []entry{
 	dynamicDay("start_day_of_week", 7, func(d *meta.Dynamic) *int32 { return &d.WeekOffset }),
 	dynamicDay("start_day_of_month", 28, func(d *meta.Dynamic) *int32 { return &d.MonthOffset }),
 	{name: dynamic + StoragePolicy, mutable: true, parse: parsePartitionPolicy},
-	{name: StoragePolicy, mutable: true, parse: parseStoragePolicy, show: nonEmpty(func(p *meta.Properties) string { return p.StoragePolicy })},
-	{name: periodZone, mutable: true, parse: parsePeriodZone, show: nonEmpty(func(p *meta.Properties) string { return p.Dynamic.PeriodZone })},
-	{name: retentionCount, mutable: true, parse: parseRetentionCount, show: showRetentionCount},
-	{name: retentionBytes, mutable: true, parse: parseRetentionBytes, show: showRetentionBytes},
-	{name: TTL, mutable: true, parse: parseTTL, show: nonEmpty(func(p *meta.Properties) string { return p.Dynamic.TTL })},
+	{name: StoragePolicy, mutable: true, parse: parseStoragePolicy, show: unlessZero(func(p *meta.Properties) string { return p.StoragePolicy })},
+	{name: periodZone, mutable: true, parse: parsePeriodZone, show: unlessZero(func(p *meta.Properties) string { return p.Dynamic.PeriodZone })},
+	{name: retentionCount, mutable: true, parse: parseRetentionCount, show: unlessZero(func(p *meta.Properties) int32 { return p.Dynamic.RetentionCount })},
+	{name: retentionBytes, mutable: true, parse: parseRetentionBytes, show: unlessZero(func(p *meta.Properties) int64 { return p.Dynamic.RetentionBytes })},
+	{name: TTL, mutable: true, parse: parseTTL, show: unlessZero(func(p *meta.Properties) string { return p.Dynamic.TTL })},
 	{name: "in_memory", parse: parseInMemory},
 	{name: "storage_medium", parse: parseStorageMedium, show: shown(func(p *meta.Properties) string { return p.StorageMedium })},
 	{name: "storage_format", parse: oneOf("V2", "V3", "DEFAULT"), show: always("V2")},
 	{name: "inverted_index_storage_format", parse: parseIndexFormat, show: shown(func(p *meta.Properties) string { return p.InvertedIndexFormat })},
 	{name: "compression", parse: parseCompression, show: showCompression},
-	{name: "estimate_partition_size", parse: parseEstimate, show: nonEmpty(func(p *meta.Properties) string { return p.EstimatePartitionSize })},
+	{name: "estimate_partition_size", parse: parseEstimate, show: unlessZero(func(p *meta.Properties) string { return p.EstimatePartitionSize })},
 	{name: "enable_unique_key_merge_on_write", parse: parseMergeOnWrite, show: showMergeOnWrite},
-	{name: "light_schema_change", mutable: true, parse: parseLightSchemaChange, show: showLightSchemaChange},
-	{name: "function_column.sequence_col", parse: parseSequenceCol, show: nonEmpty(func(p *meta.Properties) string { return p.SequenceCol })},
-	{name: "function_column.sequence_type", parse: parseSequenceType, show: nonEmpty(func(p *meta.Properties) string { return p.SequenceType })},
+	{name: "light_schema_change", mutable: true, parse: parseLightSchemaChange, show: shown(func(p *meta.Properties) bool { return p.LightSchemaChange })},
+	{name: "function_column.sequence_col", parse: parseSequenceCol, show: unlessZero(func(p *meta.Properties) string { return p.SequenceCol })},
+	{name: "function_column.sequence_type", parse: parseSequenceType, show: unlessZero(func(p *meta.Properties) string { return p.SequenceType })},
 	{name: "store_row_column", parse: parseStoreRow, show: showStoreRow},
-	{name: "row_store_columns", parse: parseRowStoreColumns, show: nonEmpty(func(p *meta.Properties) string { return p.RowStoreColumns })},
+	{name: "row_store_columns", parse: parseRowStoreColumns, show: unlessZero(func(p *meta.Properties) string { return p.RowStoreColumns })},
 	{name: orientation, parse: parseOrientation},
-	{name: "series_key", mutable: true, parse: parseSeriesKey, show: nonEmpty(func(p *meta.Properties) string { return p.SeriesKey })},
+	{name: "series_key", mutable: true, parse: parseSeriesKey, show: unlessZero(func(p *meta.Properties) string { return p.SeriesKey })},
 	{name: "merge_points", parse: parseMergePoints, show: func(t *meta.Table) (string, bool) { return "true", t.Props.MergePoints }},
 	{name: "split_variants", mutable: true, parse: parseSplitVariants, show: func(t *meta.Table) (string, bool) { return "true", t.Props.SplitVariants }},
 	{name: "compaction_policy", mutable: true, parse: parsePolicy, show: showPolicy},
-	{name: "time_series_compaction_goal_size_mbytes", mutable: true, parse: parseGoalSize, show: timeSeriesOnly(func(p *meta.Properties) int64 { return p.TimeSeriesGoalSizeMB })},
-	{name: "time_series_compaction_file_count_threshold", mutable: true, parse: parseFileCount, show: timeSeriesOnly(func(p *meta.Properties) int64 { return p.TimeSeriesFileCount })},
-	{name: "time_series_compaction_time_threshold_seconds", mutable: true, parse: parseTimeThreshold, show: timeSeriesOnly(func(p *meta.Properties) int64 { return p.TimeSeriesTimeThresholdS })},
-	{name: "disable_auto_compaction", mutable: true, parse: parseDisableCompaction, show: boolShown(func(p *meta.Properties) bool { return p.DisableAutoCompaction })},
-	{name: "enable_single_replica_compaction", mutable: true, parse: parseSingleReplicaCompaction, show: always("false")},
+	timeSeriesNumber("time_series_compaction_goal_size_mbytes", 10, func(p *meta.Properties) *int64 { return &p.TimeSeriesGoalSizeMB }),
+	timeSeriesNumber("time_series_compaction_file_count_threshold", 10, func(p *meta.Properties) *int64 { return &p.TimeSeriesFileCount }),
+	timeSeriesNumber("time_series_compaction_time_threshold_seconds", 60, func(p *meta.Properties) *int64 { return &p.TimeSeriesTimeThresholdS }),
+	{name: "disable_auto_compaction", mutable: true, parse: parseDisableCompaction, show: shown(func(p *meta.Properties) bool { return p.DisableAutoCompaction })},
+	{name: "enable_single_replica_compaction", mutable: true, parse: ignoredFlag("each replica compacts its own files"), show: always("false")},
 	{name: "group_commit_interval_ms", mutable: true, parse: parseInterval, show: showInterval},
-	{name: "group_commit_data_bytes", mutable: true, parse: parseDataBytes, show: intShown(func(p *meta.Properties) int32 { return p.GroupCommitDataBytes })},
+	{name: "group_commit_data_bytes", mutable: true, parse: parseDataBytes, show: shown(func(p *meta.Properties) int32 { return p.GroupCommitDataBytes })},
 	{name: "group_commit_wal_replicas", mutable: true, parse: parseWALReplicas, show: showWALReplicas},
 	{name: "group_commit_mode", mutable: true, parse: parseMode, show: showMode},
-	{name: "bad_rows_table", mutable: true, parse: parseBadRows, show: showBadRows},
-	{name: "bad_rows_keep_days", mutable: true, parse: parseBadRowsDays, show: showBadRowsDays},
-	{name: "bad_rows_max_bytes", mutable: true, parse: parseBadRowsBytes, show: showBadRowsBytes},
+	{name: "bad_rows_table", mutable: true, parse: parseBadRows, show: unlessZero(func(p *meta.Properties) bool { return p.BadRows.Keep })},
+	{name: "bad_rows_keep_days", mutable: true, parse: parseBadRowsDays, show: unlessZero(func(p *meta.Properties) int32 { return p.BadRows.KeepDays })},
+	{name: "bad_rows_max_bytes", mutable: true, parse: parseBadRowsBytes, show: unlessZero(func(p *meta.Properties) int64 { return p.BadRows.MaxBytes })},
 	{name: "enable_unique_key_skip_bitmap_column", parse: oneOf("true", "false")},
 	{name: "on_duplicate_key", mutable: true, parse: parseOnDuplicate, show: func(t *meta.Table) (string, bool) { return "error", t.Props.RefuseDuplicates }},
-	{name: "enable_mow_light_delete", mutable: true, parse: parseLightDelete, show: uniqueOnly("false")},
+	{name: "enable_mow_light_delete", mutable: true, parse: ignoredFlag("a DELETE removes the same rows either way"), show: uniqueOnly("false")},
 	{name: "storage_type", parse: oneOf("column")},
 	{name: "enable_duplicate_without_keys_by_default", parse: parseNoKeys, show: showNoKeys},
 }
@@ -98,26 +99,32 @@ func uniqueOnly(v string) func(*meta.Table) (string, bool) {
 	return func(t *meta.Table) (string, bool) { return v, t.Keys == meta.UniqueKeys }
 }
 
-func shown(get func(*meta.Properties) string) func(*meta.Table) (string, bool) {
-	return func(t *meta.Table) (string, bool) { return get(&t.Props), true }
+func shown[T any](get func(*meta.Properties) T) func(*meta.Table) (string, bool) {
+	return func(t *meta.Table) (string, bool) { return fmt.Sprint(get(&t.Props)), true }
 }
 
-func nonEmpty(get func(*meta.Properties) string) func(*meta.Table) (string, bool) {
-	return func(t *meta.Table) (string, bool) { return get(&t.Props), get(&t.Props) != "" }
+// unlessZero leaves out an empty text, 0 and false.
+func unlessZero[T comparable](get func(*meta.Properties) T) func(*meta.Table) (string, bool) {
+	var zero T
+	return func(t *meta.Table) (string, bool) { return fmt.Sprint(get(&t.Props)), get(&t.Props) != zero }
 }
 
-func intShown(get func(*meta.Properties) int32) func(*meta.Table) (string, bool) {
-	return func(t *meta.Table) (string, bool) { return strconv.FormatInt(int64(get(&t.Props)), 10), true }
-}
-
-func boolShown(get func(*meta.Properties) bool) func(*meta.Table) (string, bool) {
-	return func(t *meta.Table) (string, bool) { return strconv.FormatBool(get(&t.Props)), true }
-}
-
-func timeSeriesOnly(get func(*meta.Properties) int64) func(*meta.Table) (string, bool) {
-	return func(t *meta.Table) (string, bool) {
-		return strconv.FormatInt(get(&t.Props), 10), t.Props.CompactionPolicy == timeSeries
+// timeSeriesNumber is a number that tunes the time_series policy, and is shown only with that.
+func timeSeriesNumber(name string, least int64, field func(*meta.Properties) *int64) entry {
+	parse := func(c *context, name, v string) error {
+		n, err := strconv.ParseInt(v, 10, 64)
+		if err != nil {
+			return bad("Invalid %s format: %s, must be an integer of at least %d", name, v, least)
+		}
+		if n < least {
+			return bad("%s can not be less than %d:%d", name, least, n)
+		}
+		*field(c.p) = n
+		return nil
 	}
+	return entry{name: name, mutable: true, parse: parse, show: func(t *meta.Table) (string, bool) {
+		return strconv.FormatInt(*field(&t.Props), 10), t.Props.CompactionPolicy == timeSeries
+	}}
 }
 
 func showCompression(t *meta.Table) (string, bool) {
@@ -126,10 +133,6 @@ func showCompression(t *meta.Table) (string, bool) {
 
 func showMergeOnWrite(t *meta.Table) (string, bool) {
 	return strconv.FormatBool(t.Props.MergeOnWrite), t.Keys == meta.UniqueKeys
-}
-
-func showLightSchemaChange(t *meta.Table) (string, bool) {
-	return strconv.FormatBool(t.Props.LightSchemaChange), true
 }
 
 func showPolicy(t *meta.Table) (string, bool) {

@@ -50,7 +50,7 @@ func ParseTTL(v string) (string, error) {
 }
 
 // IsTTL reports whether a property is the TTL.
-func IsTTL(p Property) bool { return strings.EqualFold(strings.TrimSpace(p.Key), TTL) }
+func IsTTL(p Property) bool { return named(p.Key, TTL) }
 
 func parseTTL(c *context, _, v string) (err error) {
 	c.p.Dynamic.TTL, err = ParseTTL(v)
