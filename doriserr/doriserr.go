@@ -1,6 +1,7 @@
 package doriserr
 
 import (
+	"context"
 	"errors"
 	"fmt"
 )
@@ -36,7 +37,13 @@ func KindOf(err error) Kind {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Kind
 	}
-	return kindOfContext(err)
+	switch {
+	case errors.Is(err, context.DeadlineExceeded):
+		return Timeout
+	case errors.Is(err, context.Canceled):
+		return Canceled
+	}
+	return Internal
 }
 
 // Is reports whether err is an Error of the kind.

@@ -30,16 +30,11 @@ func ToStatus(err error) error {
 }
 
 func codeOf(err error) codes.Code {
-	if e, ok := errors.AsType[*Error](err); ok {
-		return codes.Code(codeBase + uint32(e.Kind))
+	kind := KindOf(err)
+	if _, ours := errors.AsType[*Error](err); ours || kind == Internal {
+		return codeBase + codes.Code(kind)
 	}
-	switch {
-	case errors.Is(err, context.DeadlineExceeded):
-		return codes.DeadlineExceeded
-	case errors.Is(err, context.Canceled):
-		return codes.Canceled
-	}
-	return codeBase + codes.Code(Internal)
+	return kind.GRPC() // a context has ended
 }
 
 // FromStatus turns an RPC's error back. A status that is not one of ours comes
