@@ -28,16 +28,11 @@ type clock struct {
 	last time.Time
 }
 
-func (c *clock) begin(term uint64) {
+// setTerm starts to count in a term, or with 0 stops.
+func (c *clock) setTerm(term uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.term, c.last = term, time.Now()
-}
-
-func (c *clock) end() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.term = 0
 }
 
 // tick lets the FSM's clock run while something can expire: every Tick when a
@@ -101,11 +96,8 @@ func (m *Manager) advance(ctx context.Context, pause time.Duration) error {
 }
 
 // logsTooLong reports whether the publish logs take more than half as much memory as the finished transactions may.
-func (m *Manager) logsTooLong() (long bool) {
-	m.cfg.Node.View(func(s *meta.State) {
-		long = m.cfg.Memory > 0 && s.PublishLogBytes() > m.cfg.Memory/2
-	})
-	return long
+func (m *Manager) logsTooLong() bool {
+	return m.cfg.Memory > 0 && meta.Read(m.cfg.Node, (*meta.State).PublishLogBytes) > m.cfg.Memory/2
 }
 
 // passed is the time since the last tick and the term, 0 if this node does not

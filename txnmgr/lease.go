@@ -1,7 +1,6 @@
 package txnmgr
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -63,20 +62,14 @@ func (m *Manager) BeginLease(ctx context.Context, c *meta.BeginTxn, timeout time
 func (m *Manager) awaitAcknowledged(ctx context.Context, ended <-chan struct{}, c *meta.BeginTxn, timeout time.Duration) error {
 	for {
 		heldUp := false
-		var dead error
 		wait, cancel := context.WithTimeout(ctx, timeout)
-		g, err := m.awaitGroups(wait, ended, func(s *meta.State) []*txn.Txn {
+		g, err := m.awaitGroups(wait, ended, func(s *meta.State) ([]*txn.Txn, []txn.Use) {
 			groups := s.LeaseAwaits(c)
-			if dead = stranded(s, c.Uses, groups); dead != nil {
-				return nil
-			}
 			heldUp = heldUp || len(groups) > 0 && s.LeaseHeld(groups[0].Tables())
-			return groups
+			return groups, c.Uses
 		})
 		cancel()
 		switch {
-		case dead != nil:
-			return dead
 		case !errors.Is(err, context.DeadlineExceeded):
 			return err
 		case !heldUp || ctx.Err() != nil:
@@ -124,15 +117,8 @@ func (m *Manager) proposeInOrder(ctx context.Context, c meta.Command, ended <-ch
 		if !doriserr.Is(err, doriserr.Blocked) || res.Txn == nil || res.Txn.Barrier == 0 {
 			return res, err
 		}
-		var dead error
-		_, err = m.awaitGroups(ctx, ended, func(s *meta.State) []*txn.Txn {
-			groups, uses := awaitedBy(s, c, res.Txn)
-			if dead = stranded(s, uses, groups); dead != nil {
-				return nil
-			}
-			return groups
-		})
-		if err := cmp.Or(err, dead); err != nil {
+		awaited := func(s *meta.State) ([]*txn.Txn, []txn.Use) { return awaitedBy(s, c, res.Txn) }
+		if _, err := m.awaitGroups(ctx, ended, awaited); err != nil {
 			return meta.Result{}, err
 		}
 	}
@@ -256,15 +242,21 @@ func (m *Manager) leave(w *waiter) {
 	m.notify()
 }
 
-// awaitGroups has groups sealed until none is awaited. With an error it returns one that is.
-func (m *Manager) awaitGroups(ctx context.Context, ended <-chan struct{}, awaited func(*meta.State) []*txn.Txn) (*txn.Txn, error) {
+// awaitGroups has groups sealed until none is awaited, or the transaction with the uses that awaited gives is stranded.
+// If its wait is cut short, it returns a group that is awaited.
+func (m *Manager) awaitGroups(ctx context.Context, ended <-chan struct{}, awaited func(*meta.State) ([]*txn.Txn, []txn.Use)) (*txn.Txn, error) {
 	var again time.Time
 	for b := (retry.Backoff{Min: firstSealPause, Max: lastSealPause}); ; {
 		moved := m.nextChange()
 		var groups []*txn.Txn
-		m.cfg.Node.View(func(s *meta.State) { groups = awaited(s) })
-		if len(groups) == 0 {
-			return nil, nil
+		var err error
+		m.cfg.Node.View(func(s *meta.State) {
+			var uses []txn.Use
+			groups, uses = awaited(s)
+			err = stranded(s, uses, groups)
+		})
+		if len(groups) == 0 || err != nil {
+			return nil, err
 		}
 		if !time.Now().Before(again) {
 			m.seal(ctx, groups)

@@ -285,8 +285,8 @@ func (m *Manager) Lead(ctx context.Context, term uint64) {
 		m.mu.Unlock()
 		wg.Wait()
 	}()
-	m.clock.begin(term)
-	defer m.clock.end()
+	m.clock.setTerm(term)
+	defer m.clock.setTerm(0)
 	wg.Go(func() { m.tick(ctx) })
 	wg.Go(func() { m.watchUnanswered(ctx) })
 	ticks := time.Tick(m.cfg.Tick)
@@ -315,10 +315,7 @@ func (m *Manager) Registered(backendID int64) {
 		p.restart()
 		return
 	}
-	select {
-	case m.rescan <- struct{}{}:
-	default:
-	}
+	signal(m.rescan)
 }
 
 // catalogSeen is the catalog that the publishers have been told of.
@@ -364,18 +361,13 @@ func (m *Manager) rescanAfterDDL(seen *catalogSeen) {
 
 // startPublishers starts a publisher for each BE that has none.
 func (m *Manager) startPublishers(ctx context.Context, term uint64, r *reports, wg *sync.WaitGroup) {
-	var ids []int64
-	m.cfg.Node.View(func(s *meta.State) {
-		for _, b := range s.Backends() {
-			ids = append(ids, b.ID)
-		}
-	})
+	backends := meta.Read(m.cfg.Node, (*meta.State).Backends)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, id := range ids {
-		if m.publishers[id] == nil {
-			p := newPublisher(ctx, m, id, term, r, wg)
-			m.publishers[id] = p
+	for _, b := range backends {
+		if m.publishers[b.ID] == nil {
+			p := newPublisher(ctx, m, b.ID, term, r, wg)
+			m.publishers[b.ID] = p
 			wg.Go(p.run)
 		}
 	}

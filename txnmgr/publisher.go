@@ -240,9 +240,7 @@ func (p *publisher) next() (round *order, others []*order) {
 // scanAll takes up every partition. p.mu is held.
 func (p *publisher) scanAll() {
 	p.all, p.review = false, true
-	var tables []*meta.Table
-	p.m.cfg.Node.View(func(s *meta.State) { tables = s.KeptTables() })
-	for _, t := range tables {
+	for _, t := range meta.Read(p.m.cfg.Node, (*meta.State).KeptTables) {
 		for _, part := range t.AllPartitions() {
 			p.todo[part.ID] = true
 		}
@@ -415,7 +413,7 @@ func (p *publisher) record(o *order) error {
 		return err
 	}
 	for id, why := range reply.Failed {
-		return &publishError{txnID: id, why: why}
+		return fmt.Errorf("transaction %d cannot be published: %s", id, why)
 	}
 	return nil
 }
@@ -456,13 +454,4 @@ func (p *publisher) confirmedAll(s *meta.State, t *txn.Txn) bool {
 			return s.HasReplica(pc.PartitionID, tc.TabletID, p.backendID)
 		})
 	})
-}
-
-type publishError struct {
-	txnID int64
-	why   string
-}
-
-func (e *publishError) Error() string {
-	return fmt.Sprintf("transaction %d cannot be published: %s", e.txnID, e.why)
 }

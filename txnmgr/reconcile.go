@@ -63,20 +63,16 @@ func (s *Reconciler) Reconcile(ctx context.Context, term uint64) error {
 	s.Node.View(func(st *meta.State) {
 		h.epoch = st.MetaEpoch()
 		for _, x := range st.Reconciling() {
-			t := st.PartitionTable(x.PartitionID)
+			p := st.Partition(x.PartitionID)
 			v, _ := st.PartitionVersion(x.PartitionID)
-			if t == nil {
+			if p == nil {
 				continue
 			}
 			if v.Visible < v.Committed { // the publishers are not done yet
 				waits = doriserr.New(doriserr.NoBackend, "partition %d: too few replicas have version %d, which was committed before", x.PartitionID, v.Visible+1)
 				continue
 			}
-			for _, p := range t.AllPartitions() {
-				if p.ID == x.PartitionID {
-					todo = append(todo, unreconciled{p, v.Committed, x.Base, x.Through})
-				}
-			}
+			todo = append(todo, unreconciled{p, v.Committed, x.Base, x.Through})
 		}
 		if len(todo) > 0 {
 			h.backends = st.LiveBackends()

@@ -40,10 +40,7 @@ func (m *Manager) addUnanswered(id, madeFSM int64) {
 	m.mu.Lock()
 	m.unanswered[id] = madeFSM
 	m.mu.Unlock()
-	select {
-	case m.newUnanswered <- struct{}{}:
-	default:
-	}
+	signal(m.newUnanswered)
 }
 
 // watchUnanswered polls those transactions for one term.
