@@ -109,7 +109,7 @@ func (c *RegisterBackend) apply(s *State) (Result, error) {
 		}
 		s.book.ReportWALs(b.ID, found, c.WallMs)
 	}
-	if lost.olderRoot || old != nil && rootLost(old, c) {
+	if lost.root {
 		s.replaceReplicas(b.ID, c.Replicas, c.WallMs)
 	}
 	if lost.olderRoot {
@@ -144,8 +144,8 @@ func (s *State) BackendAt(host string, port int) *Backend {
 type dirLosses struct {
 	// wal is set if a WAL directory is missing or an older copy, olderWAL if it is the latter.
 	wal, olderWAL bool
-	// olderRoot is set if a storage root is an older copy.
-	olderRoot bool
+	// root and olderRoot are the same for a storage root.
+	root, olderRoot bool
 }
 
 // checkIdentity refuses a BE whose directories are not all those it had, or
@@ -175,21 +175,14 @@ func (s *State) checkIdentity(old *Backend, c *RegisterBackend) (lost dirLosses,
 				d.Path, d.UUID, old.ID, epoch, old.UsedEpoch, d.UUID))
 		case d.WAL:
 			lost.wal, lost.olderWAL = true, lost.olderWAL || i >= 0
-		case i >= 0:
-			lost.olderRoot = true
+		default:
+			lost.root, lost.olderRoot = true, lost.olderRoot || i >= 0
 		}
 	}
 	if len(refused) > 0 {
 		return dirLosses{}, doriserr.New(doriserr.Conflict, "%s", strings.Join(refused, "; "))
 	}
 	return lost, nil
-}
-
-// rootLost reports whether the registration gives up a storage root.
-func rootLost(old *Backend, c *RegisterBackend) bool {
-	return slices.ContainsFunc(old.Dirs, func(d BackendDir) bool {
-		return !d.WAL && !slices.ContainsFunc(c.Dirs, func(n BackendDir) bool { return n.UUID == d.UUID })
-	})
 }
 
 // backend is a BE by id, or the error that it is unknown.

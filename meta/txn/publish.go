@@ -179,7 +179,7 @@ func (b *Book) ReportWritten(txnID, partitionID, tabletID, backendID int64, rows
 	}
 	b.replace(t, t.withHolder(partitionID, tabletID, backendID, true))
 	p.dropMissing(replica{tabletID, backendID}, func(v int64) bool { return v == version })
-	b.recheck(p, wallMs, place)
+	b.Recheck(partitionID, wallMs, place)
 	return nil
 }
 
@@ -208,7 +208,7 @@ func (b *Book) ReportRepaired(partitionID, tabletID, backendID, through, wallMs 
 	for v := p.visible + 1; v <= through; v++ {
 		b.addHolder(b.at(p, v), partitionID, tabletID, backendID)
 	}
-	b.recheck(p, wallMs, place)
+	b.Recheck(partitionID, wallMs, place)
 }
 
 // addHolder notes that a replica has a waiting version through a clone, which
@@ -225,13 +225,10 @@ func (b *Book) addHolder(t *Txn, partitionID, tabletID, backendID int64) {
 // Recheck looks whether a partition's next version became ready by a change of
 // its replicas.
 func (b *Book) Recheck(partitionID, wallMs int64, place Placement) {
-	if p := b.part(partitionID); p != nil {
-		b.recheck(p, wallMs, place)
+	p := b.part(partitionID)
+	if p == nil {
+		return
 	}
-}
-
-// recheck looks whether a partition's next version has become ready.
-func (b *Book) recheck(p *partition, wallMs int64, place Placement) {
 	if t := b.at(p, p.visible+1); t != nil {
 		b.advance(t.ID, wallMs, place)
 	}

@@ -65,8 +65,8 @@ func (b *Book) CheckDrop(partitionID, tabletID, backendID int64, place Placement
 		return doriserr.New(doriserr.Blocked, "tablet %d would have %d complete replicas of %d without that of backend %d", tabletID, len(complete), len(left), backendID)
 	}
 	for id := range b.undecided {
-		lacks := func(h int64) bool { return !b.txns[id].Holds(partitionID, tabletID, h) } // only if it is PRECOMMITTED
-		if len(slices.DeleteFunc(slices.Clone(complete), lacks)) < need {
+		tc := b.txns[id].tablet(partitionID, tabletID) // nil unless it is PRECOMMITTED
+		if tc != nil && len(slices.DeleteFunc(slices.Clone(complete), func(h int64) bool { return !holds(tc, h) })) < need {
 			return doriserr.New(doriserr.Blocked, "transaction [%d] is pre-committed and needs the replica of tablet %d on backend %d", id, tabletID, backendID)
 		}
 	}
@@ -112,7 +112,7 @@ func (b *Book) DropReplica(partitionID, tabletID, backendID int64, last bool, wa
 		delete(p.durable, backendID)
 		b.trim(partitionID, place)
 	}
-	b.recheck(p, wallMs, place)
+	b.Recheck(partitionID, wallMs, place)
 }
 
 // TrimLagging keeps the publish logs bounded: holders that hold up one that is
