@@ -74,10 +74,7 @@ func (g *grants) resume() {
 }
 
 // hasLeases reports whether this cluster may use catalog leases.
-func (n *Node) hasLeases() (has bool) {
-	n.View(func(st *meta.State) { has = len(st.Frontends()) > 1 })
-	return has
-}
+func (n *Node) hasLeases() bool { return len(meta.Read(n, (*meta.State).Frontends)) > 1 }
 
 // GrantLease reports whether a follower gets a catalog lease with the result of the ReadIndex that follows.
 func (n *Node) GrantLease() bool {

@@ -139,23 +139,19 @@ func (c Config) withDefaults() Config {
 }
 
 func (c *Config) validate() error {
-	var errs []error
-	if c.Logger == nil {
-		errs = append(errs, errors.New("raftfsm: a logger is required"))
+	switch {
+	case c.Logger == nil:
+		return errors.New("raftfsm: a logger is required")
+	case c.Fatal == nil:
+		return errors.New("raftfsm: Fatal is required")
+	case (c.Listener == nil || c.Self == nil) == (c.Transport == nil):
+		return errors.New("raftfsm: either Listener and Self or Transport is required")
+	case !c.InMemory && c.Dir == "":
+		return errors.New("raftfsm: a directory is required")
+	case c.InMemory && c.ServerID == "":
+		return errors.New("raftfsm: a node in memory needs a server id")
 	}
-	if c.Fatal == nil {
-		errs = append(errs, errors.New("raftfsm: Fatal is required"))
-	}
-	if (c.Listener == nil || c.Self == nil) == (c.Transport == nil) {
-		errs = append(errs, errors.New("raftfsm: either Listener and Self or Transport is required"))
-	}
-	if !c.InMemory && c.Dir == "" {
-		errs = append(errs, errors.New("raftfsm: a directory is required"))
-	}
-	if c.InMemory && c.ServerID == "" {
-		errs = append(errs, errors.New("raftfsm: a node in memory needs a server id"))
-	}
-	return errors.Join(errs...)
+	return nil
 }
 
 // raftConfig is raft's own configuration.

@@ -15,10 +15,7 @@ import (
 func (n *Node) MinLevel() uint32 { return n.cfg.MinLevel }
 
 // BelowFloor reports whether the State is below the floor. So is a newer one until enough of its log is applied.
-func (n *Node) BelowFloor() (below bool) {
-	n.View(func(st *meta.State) { below = st.FeatureLevel() < n.cfg.MinLevel })
-	return below
-}
+func (n *Node) BelowFloor() bool { return meta.Read(n, (*meta.State).FeatureLevel) < n.cfg.MinLevel }
 
 // LeadsBelowFloor reports whether this node leads, has applied the whole log, and is still below the floor.
 func (n *Node) LeadsBelowFloor() bool { return n.leadsBelowFloor.Load() }

@@ -56,8 +56,7 @@ func (n *Node) Mark() logmark.Mark {
 // Lacks reports whether the log has lost a committed entry of its meta epoch. Only a leader that has passed
 // its barrier knows. An entry that has been trimmed from the log is not lost.
 func (n *Node) Lacks(m logmark.Mark) bool {
-	var epoch uint64
-	n.View(func(s *meta.State) { epoch = s.MetaEpoch() })
+	epoch := meta.Read(n, (*meta.State).MetaEpoch)
 	if m.MetaEpoch != epoch {
 		return false
 	}

@@ -238,8 +238,7 @@ func (n *Node) takeSnapshots() {
 // saveCatalog takes a snapshot if the catalog has changed. Without that second copy of the tables
 // and users, damage in the log of a quiet cluster could cost the changes of weeks.
 func (n *Node) saveCatalog(ctx context.Context) {
-	var index uint64
-	n.View(func(s *meta.State) { index = s.CatalogIndex() })
+	index := meta.Read(n, (*meta.State).CatalogIndex)
 	if n.disk != nil && n.failure.Load() == nil && n.lowOn.Load() == nil && n.snapshotCatalog.Swap(index) != index {
 		n.takeSnapshot(ctx)
 	}
@@ -257,9 +256,7 @@ func (n *Node) takeSnapshot(ctx context.Context) {
 func (n *Node) learnCluster() {
 	for {
 		changed := n.CatalogChanged()
-		var clusterID string
-		n.View(func(s *meta.State) { clusterID = s.ClusterID() })
-		if clusterID != "" {
+		if clusterID := meta.Read(n, (*meta.State).ClusterID); clusterID != "" {
 			if err := n.dir.change(func(id *identity) error {
 				if id.ClusterID != "" && id.ClusterID != clusterID {
 					return n.Lost(fmt.Sprintf("the directory belongs to cluster %s, but the metadata belongs to cluster %s", id.ClusterID, clusterID))
