@@ -1,9 +1,6 @@
 package value
 
-import (
-	"fmt"
-	"strconv"
-)
+import "fmt"
 
 // ErrorKind says why a text is not a value of a type.
 type ErrorKind uint8
@@ -25,20 +22,7 @@ const (
 
 // String is the kind in words.
 func (k ErrorKind) String() string {
-	switch k {
-	case Malformed:
-		return "malformed"
-	case OutOfRange:
-		return "out of range"
-	case TooLong:
-		return "too long"
-	case BadUTF8:
-		return "invalid UTF-8"
-	case BadMember:
-		return "bad member"
-	default:
-		return "error kind " + strconv.Itoa(int(k))
-	}
+	return [...]string{Malformed: "malformed", OutOfRange: "out of range", TooLong: "too long", BadUTF8: "invalid UTF-8", BadMember: "bad member"}[k]
 }
 
 // maxErrorText is how many bytes of a refused text an error keeps.

@@ -25,15 +25,6 @@ type Member struct {
 // IsNested reports whether the type is an ARRAY, a MAP or a STRUCT.
 func (t Type) IsNested() bool { return t.Kind >= Array && t.Kind <= Struct }
 
-// Name is the name of the type without its parameters and members.
-func (t Type) Name() string {
-	s := t.String()
-	if i := strings.IndexAny(s, "(<"); i >= 0 {
-		return s[:i]
-	}
-	return s
-}
-
 // Members are the parts of a nested type, and nil for any other. Each call parses Of.
 func (t Type) Members() []Member {
 	if !t.IsNested() {

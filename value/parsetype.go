@@ -62,7 +62,7 @@ func ParseType(name string, params ...int) (Type, error) {
 		}
 		return Type{}, typeError(name, "unknown type: %s", name)
 	}
-	if most := maxParams(k); len(params) > most {
+	if most := maxParams[k]; len(params) > most {
 		return Type{}, typeError(name, "type %s takes at most %d parameters, got %d", name, most, len(params))
 	}
 	switch k {
@@ -80,16 +80,8 @@ func ParseType(name string, params ...int) (Type, error) {
 	}
 }
 
-func maxParams(k Kind) int {
-	switch k {
-	case Decimal:
-		return 2
-	case TinyInt, SmallInt, Int, BigInt, LargeInt, DateTime, Time, Char, VarChar:
-		return 1
-	default:
-		return 0
-	}
-}
+// maxParams has the kinds that take parameters.
+var maxParams = map[Kind]int{Decimal: 2, TinyInt: 1, SmallInt: 1, Int: 1, BigInt: 1, LargeInt: 1, DateTime: 1, Time: 1, Char: 1, VarChar: 1}
 
 func parseDecimalType(name string, params []int) (Type, error) {
 	p, s := MaxDecimalPrecision, 9

@@ -1,6 +1,9 @@
 package value
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 // Kind is a Doris column type without its parameters. The numbers are written
 // to disk (WAL header, rowset header, catalog): never renumber, only append.
@@ -87,94 +90,52 @@ func (t Type) IsJSON() bool { return t.Kind == JSON || t.Kind == Variant }
 // IsSet reports whether the type is BITMAP or HLL, whose values are the texts of package sets.
 func (t Type) IsSet() bool { return t.Kind == Bitmap || t.Kind == HLL }
 
+var kindNames = [...]string{
+	Invalid: "invalid", Boolean: "boolean", TinyInt: "tinyint", SmallInt: "smallint", Int: "int", BigInt: "bigint", LargeInt: "largeint",
+	Float: "float", Double: "double", Decimal: "decimal", Date: "date", DateTime: "datetime", Time: "time",
+	Char: "char", VarChar: "varchar", String: "text", JSON: "json", Variant: "variant",
+	Array: "array", Map: "map", Struct: "struct", Bitmap: "bitmap", HLL: "hll",
+}
+
+// Name is the name of the type without its parameters and members.
+func (t Type) Name() string {
+	switch {
+	case t.ShowsOffset():
+		return "timestamptz"
+	case int(t.Kind) >= len(kindNames):
+		return kindNames[Invalid]
+	}
+	return kindNames[t.Kind]
+}
+
 // String is the type as SHOW CREATE TABLE and DESC print it: lower case, with
 // parameters, for example "varchar(50)", "decimal(9,3)", "datetime(6)".
 func (t Type) String() string {
-	switch t.Kind {
-	case Boolean:
-		return "boolean"
-	case TinyInt:
-		return "tinyint"
-	case SmallInt:
-		return "smallint"
-	case Int:
-		return "int"
-	case BigInt:
-		return "bigint"
-	case LargeInt:
-		return "largeint"
-	case Float:
-		return "float"
-	case Double:
-		return "double"
-	case Decimal:
-		return fmt.Sprintf("decimal(%d,%d)", t.Precision, t.Scale)
-	case Date:
-		return "date"
-	case DateTime:
-		name := "datetime"
-		if t.ShowsOffset() {
-			name = "timestamptz"
-		}
-		if t.Scale == 0 {
-			return name
-		}
+	name := t.Name()
+	switch {
+	case t.Kind == Decimal:
+		return fmt.Sprintf("%s(%d,%d)", name, t.Precision, t.Scale)
+	case (t.Kind == DateTime || t.Kind == Time) && t.Scale > 0:
 		return fmt.Sprintf("%s(%d)", name, t.Scale)
-	case Char:
-		return fmt.Sprintf("char(%d)", t.Length)
-	case VarChar:
-		return fmt.Sprintf("varchar(%d)", t.Length)
-	case String:
-		return "text"
-	case JSON:
-		return "json"
-	case Variant:
-		return "variant"
-	case Bitmap:
-		return "bitmap"
-	case HLL:
-		return "hll"
-	case Time:
-		if t.Scale == 0 {
-			return "time"
-		}
-		return fmt.Sprintf("time(%d)", t.Scale)
-	case Array:
-		return "array<" + t.Of + ">"
-	case Map:
-		return "map<" + t.Of + ">"
-	case Struct:
-		return "struct<" + t.Of + ">"
-	default:
-		return fmt.Sprintf("invalid(%d)", t.Kind)
+	case t.Kind == Char, t.Kind == VarChar:
+		return fmt.Sprintf("%s(%d)", name, t.Length)
+	case t.IsNested():
+		return name + "<" + t.Of + ">"
+	case name == kindNames[Invalid]:
+		return fmt.Sprintf("%s(%d)", name, t.Kind)
 	}
+	return name
+}
+
+var engineNames = map[Kind]string{
+	Boolean: "BOOLEAN", TinyInt: "TINYINT", SmallInt: "SMALLINT", Int: "INTEGER", BigInt: "BIGINT", LargeInt: "HUGEINT",
+	Float: "FLOAT", Double: "DOUBLE", Date: "DATE", DateTime: "TIMESTAMP", Time: "BIGINT",
 }
 
 // EngineName is the type that the values have inside a query, in DuckDB's dialect.
 func (t Type) EngineName() string {
-	switch t.Kind {
-	case Boolean:
-		return "BOOLEAN"
-	case TinyInt:
-		return "TINYINT"
-	case SmallInt:
-		return "SMALLINT"
-	case Int:
-		return "INTEGER"
-	case BigInt, Time:
-		return "BIGINT"
-	case LargeInt:
-		return "HUGEINT"
-	case Float:
-		return "FLOAT"
-	case Double:
-		return "DOUBLE"
-	case Decimal:
+	if t.Kind == Decimal {
 		return fmt.Sprintf("DECIMAL(%d,%d)", t.Precision, t.Scale)
-	case Date:
-		return "DATE"
-	case DateTime:
-		return "TIMESTAMP"
 	}
-	return "VARCHAR"
+	return cmp.Or(engineNames[t.Kind], "VARCHAR")
 }
