@@ -15,11 +15,11 @@ func CheckLoss(b []byte, k Kind) error {
 	if k < Boolean || k > Double {
 		return nil
 	}
-	n, ok := scanNumber(b)
+	n, ok := ScanNumber(b)
 	switch {
 	case !ok:
 	case k == Boolean:
-		if whole, _, fits := n.scaled(0); n.hasFraction() || !fits || whole.hi > 0 || whole.lo > 1 || n.neg && whole.lo == 1 {
+		if whole, _, fits := n.scaled(0); n.hasFraction() || !fits || whole.hi > 0 || whole.lo > 1 || n.Negative && whole.lo == 1 {
 			return NewConvError(OutOfRange, Type{Kind: k}, b)
 		}
 	case k <= LargeInt:
@@ -28,7 +28,7 @@ func CheckLoss(b []byte, k Kind) error {
 			err.Reason = "it has a fraction; write whole numbers without thousands separators, apply round(), or make the column a DECIMAL"
 			return err
 		}
-	case len(n.ip)+n.exp > safeFloatDigits:
+	case len(n.Whole)+n.Exponent > safeFloatDigits:
 		if v, _ := ParseFloat(b, k); math.IsInf(v, 0) {
 			return NewConvError(OutOfRange, Type{Kind: k}, b)
 		}
@@ -46,7 +46,7 @@ func RoundFor(text []byte, from, to Kind) []byte {
 	if to < TinyInt || to > LargeInt || (from < Float || from > Decimal) && from != JSON && from != Variant {
 		return text
 	}
-	n, ok := scanNumber(text)
+	n, ok := ScanNumber(text)
 	if !ok || !n.hasFraction() {
 		return text
 	}
@@ -55,24 +55,20 @@ func RoundFor(text []byte, from, to Kind) []byte {
 			return strconv.AppendInt(nil, int64(math.RoundToEven(v)), 10)
 		}
 	}
-	m, half, ok := n.scaled(0)
-	if ok && half {
-		m, ok = m.mulAdd(1, 1)
-	}
-	v, fits := m.signed(n.neg)
-	if !ok || !fits {
+	v, ok := n.rounded(0)
+	if !ok {
 		return text // which no integer column takes
 	}
 	return AppendInt128(nil, v)
 }
 
 // hasFraction reports whether a digit behind the point is not 0.
-func (n *number) hasFraction() bool {
-	if fp := bytes.TrimRight(n.fp, "0"); len(fp) > 0 {
-		return n.exp < len(fp)
+func (n *Digits) hasFraction() bool {
+	if fp := bytes.TrimRight(n.Fraction, "0"); len(fp) > 0 {
+		return n.Exponent < len(fp)
 	}
-	ip := bytes.TrimRight(n.ip, "0")
-	return len(ip) > 0 && n.exp+len(n.ip)-len(ip) < 0
+	ip := bytes.TrimRight(n.Whole, "0")
+	return len(ip) > 0 && n.Exponent+len(n.Whole)-len(ip) < 0
 }
 
 // HasShortYear reports whether a column of a kind would read a text such as 03/09/24 as a date of 2003.

@@ -91,7 +91,7 @@ func FuzzCheckLoss(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		v, err := ParseInteger([]byte(text), Int)
-		if n, _ := scanNumber([]byte(text)); err != nil || max(n.exp, -n.exp) > 1000 {
+		if n, _ := ScanNumber([]byte(text)); err != nil || max(n.Exponent, -n.Exponent) > 1000 {
 			return
 		}
 		written, _ := new(big.Rat).SetString(strings.TrimSpace(text))

@@ -19,11 +19,11 @@ func ParseBool(b []byte) (bool, error) {
 	case equalFold(t, "t"), equalFold(t, "yes"), equalFold(t, "on"):
 		return true, nil
 	}
-	n, ok := scanNumber(t)
+	n, ok := ScanNumber(t)
 	if !ok {
 		return false, NewConvError(Malformed, Type{Kind: Boolean}, b)
 	}
-	return len(bytes.TrimLeft(n.ip, "0"))+len(bytes.TrimLeft(n.fp, "0")) > 0, nil
+	return len(bytes.TrimLeft(n.Whole, "0"))+len(bytes.TrimLeft(n.Fraction, "0")) > 0, nil
 }
 
 // equalFold reports whether b is the lower-case ASCII word w in any case.

@@ -8,21 +8,14 @@ import "math"
 // never shortened. The grammar is that of numbers with point and exponent,
 // blanks around.
 func ParseDecimal(b []byte, precision, scale uint8) (Int128, error) {
-	n, ok := scanNumber(b)
+	n, ok := ScanNumber(b)
 	if !ok {
 		return Int128{}, NewConvError(Malformed, decimalType(precision, scale), b)
 	}
-	m, half, ok := n.scaled(int(scale))
-	if ok && half {
-		// m is below 10^39, so that one more cannot overflow 128 bits
-		// unless it is out of every precision anyway.
-		m, ok = m.mulAdd(1, 1)
-	}
-	limit := pow10x128[min(precision, MaxDecimalPrecision)]
-	if !ok || m.hi > limit.hi || m.hi == limit.hi && m.lo >= limit.lo {
+	v, ok := n.rounded(int(scale))
+	if !ok || !v.FitsDecimal(min(precision, MaxDecimalPrecision)) {
 		return Int128{}, NewConvError(OutOfRange, decimalType(precision, scale), b)
 	}
-	v, _ := m.signed(n.neg)
 	return v, nil
 }
 

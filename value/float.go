@@ -11,7 +11,7 @@ import (
 // result is the nearest value of the kind: an infinity for a number that is too
 // large, as in Doris.
 func ParseFloat(b []byte, k Kind) (float64, error) {
-	if _, ok := scanNumber(b); !ok {
+	if _, ok := ScanNumber(b); !ok {
 		if v, ok := parseNotFinite(b); ok {
 			return v, nil
 		}
@@ -29,13 +29,10 @@ func ParseFloat(b []byte, k Kind) (float64, error) {
 }
 
 func parseNotFinite(b []byte) (float64, bool) {
-	b = trimBlanks(b)
+	b, neg := cutSign(trimBlanks(b))
 	sign := 1
-	if len(b) > 0 && (b[0] == '-' || b[0] == '+') {
-		if b[0] == '-' {
-			sign = -1
-		}
-		b = b[1:]
+	if neg {
+		sign = -1
 	}
 	switch {
 	case equalFold(b, "nan"):

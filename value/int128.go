@@ -2,7 +2,6 @@ package value
 
 import (
 	"encoding/binary"
-	"math"
 	"math/bits"
 	"strconv"
 )
@@ -13,12 +12,6 @@ type Int128 struct {
 	Hi int64
 	Lo uint64
 }
-
-// The limits of Int128, those of LARGEINT.
-var (
-	MaxInt128 = Int128{Hi: math.MaxInt64, Lo: math.MaxUint64}
-	MinInt128 = Int128{Hi: math.MinInt64, Lo: 0}
-)
 
 // Int128FromInt64 is v.
 func Int128FromInt64(v int64) Int128 { return Int128{Hi: v >> 63, Lo: uint64(v)} }
@@ -34,7 +27,7 @@ func (v Int128) Int64() (int64, bool) { return int64(v.Lo), v.Hi == int64(v.Lo)>
 // Sign is -1, 0 or 1.
 func (v Int128) Sign() int { return v.Cmp(Int128{}) }
 
-// Neg is -v; the negation of MinInt128 is itself.
+// Neg is -v; the negation of the least value is itself.
 func (v Int128) Neg() Int128 {
 	lo, carry := bits.Add64(^v.Lo, 1, 0)
 	return Int128{Hi: int64(^uint64(v.Hi) + carry), Lo: lo}
@@ -125,15 +118,18 @@ func digitsOf(buf *[maxDigits]byte, hi, lo uint64) []byte {
 }
 
 // ParseInt128 reads a LARGEINT with the grammar of ParseInteger.
-func ParseInt128(b []byte) (Int128, error) {
-	n, ok := scanNumber(b)
+func ParseInt128(b []byte) (Int128, error) { return parseWhole(b, LargeInt) }
+
+// parseWhole reads any integer of up to 128 bits. Its errors name the kind.
+func parseWhole(b []byte, k Kind) (Int128, error) {
+	n, ok := ScanNumber(b)
 	if !ok {
-		return Int128{}, NewConvError(Malformed, Type{Kind: LargeInt}, b)
+		return Int128{}, NewConvError(Malformed, Type{Kind: k}, b)
 	}
 	m, _, ok := n.scaled(0)
-	v, fits := m.signed(n.neg)
+	v, fits := m.signed(n.Negative)
 	if !ok || !fits {
-		return Int128{}, NewConvError(OutOfRange, Type{Kind: LargeInt}, b)
+		return Int128{}, NewConvError(OutOfRange, Type{Kind: k}, b)
 	}
 	return v, nil
 }

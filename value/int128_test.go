@@ -2,6 +2,7 @@ package value
 
 import (
 	"encoding/binary"
+	"math"
 	"math/big"
 	"testing"
 
@@ -72,8 +73,8 @@ func TestInt128Edges(t *testing.T) {
 		v    Int128
 		want string
 	}{
-		{MaxInt128, "170141183460469231731687303715884105727"},
-		{MinInt128, "-170141183460469231731687303715884105728"},
+		{Int128{Hi: math.MaxInt64, Lo: math.MaxUint64}, "170141183460469231731687303715884105727"},
+		{Int128{Hi: math.MinInt64}, "-170141183460469231731687303715884105728"},
 		{Int128{}, "0"},
 		{Int128FromInt64(-1), "-1"},
 		{Int128{Lo: 1<<64 - 1}, "18446744073709551615"},

@@ -27,13 +27,18 @@ func InIntegerRange(v int64, k Kind) bool {
 // off ("3.12" is 3). Other bases ("0x10") are malformed. Nothing wraps round: a
 // value outside the kind's range is an error.
 func ParseInteger(b []byte, k Kind) (int64, error) {
-	if v, ok := parseShortInteger(b); ok {
-		if !InIntegerRange(v, k) {
-			return 0, NewConvError(OutOfRange, Type{Kind: k}, b)
+	v, ok := parseShortInteger(b)
+	if !ok {
+		wide, err := parseWhole(b, k)
+		if err != nil {
+			return 0, err
 		}
-		return v, nil
+		v, ok = wide.Int64()
 	}
-	return parseOddInteger(b, k)
+	if !ok || !InIntegerRange(v, k) {
+		return 0, NewConvError(OutOfRange, Type{Kind: k}, b)
+	}
+	return v, nil
 }
 
 // parseShortInteger reads a sign and 1 to 19 digits, the common spelling.
@@ -62,18 +67,4 @@ func parseShortInteger(b []byte) (int64, bool) {
 		v = -v
 	}
 	return v, true
-}
-
-func parseOddInteger(b []byte, k Kind) (int64, error) {
-	n, ok := scanNumber(b)
-	if !ok {
-		return 0, NewConvError(Malformed, Type{Kind: k}, b)
-	}
-	m, _, ok := n.scaled(0)
-	wide, fits := m.signed(n.neg)
-	v, narrow := wide.Int64()
-	if !ok || !fits || !narrow || !InIntegerRange(v, k) {
-		return 0, NewConvError(OutOfRange, Type{Kind: k}, b)
-	}
-	return v, nil
 }

@@ -70,8 +70,8 @@ func AsDeclared(text []byte, t Type, declared string, lossy bool) ([]byte, error
 		}
 		return text, nil
 	}
-	n, ok := scanNumber(text)
-	n.exp += int(t.Scale)
+	n, ok := ScanNumber(text)
+	n.Exponent += int(t.Scale)
 	if ok && !lossy && n.hasFraction() {
 		err := NewConvError(Malformed, t, text)
 		err.Reason = fmt.Sprintf("a %s keeps only %d digits after the point here; round the value, or declare the column with at most %d digits", declared, t.Scale, MaxDecimalPrecision)

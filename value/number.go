@@ -41,34 +41,31 @@ func (m uint128) signed(neg bool) (Int128, bool) {
 	return v, m.hi < 1<<63
 }
 
-// number is a decimal number taken apart, its value being
-// (-1)^neg * ip.fp * 10^exp. The digit slices alias the text.
-type number struct {
-	neg    bool
-	ip, fp []byte
-	exp    int
+// Digits is a finite number taken apart, its magnitude being Whole.Fraction * 10^Exponent. The
+// slices alias its text.
+type Digits struct {
+	Negative        bool
+	Whole, Fraction []byte
+	// Exponent is clamped far beyond the length of any text.
+	Exponent int
 }
 
 // expLimit bounds exponents so that sums with text lengths cannot overflow; a
 // number with such an exponent is zero or out of range for every type.
 const expLimit = 1 << 40
 
-// scanNumber reads blanks, sign, digits with at most one point (at least one
+// ScanNumber reads blanks, sign, digits with at most one point (at least one
 // digit in all), an optional exponent, blanks.
-func scanNumber(b []byte) (n number, ok bool) {
-	b = trimBlanks(b)
-	if len(b) > 0 && (b[0] == '-' || b[0] == '+') {
-		n.neg = b[0] == '-'
-		b = b[1:]
-	}
+func ScanNumber(b []byte) (n Digits, ok bool) {
+	b, n.Negative = cutSign(trimBlanks(b))
 	i := digitRun(b)
-	n.ip, b = b[:i], b[i:]
+	n.Whole, b = b[:i], b[i:]
 	if len(b) > 0 && b[0] == '.' {
 		b = b[1:]
 		i = digitRun(b)
-		n.fp, b = b[:i], b[i:]
+		n.Fraction, b = b[:i], b[i:]
 	}
-	if len(n.ip)+len(n.fp) == 0 {
+	if len(n.Whole)+len(n.Fraction) == 0 {
 		return n, false
 	}
 	if len(b) == 0 {
@@ -77,29 +74,20 @@ func scanNumber(b []byte) (n number, ok bool) {
 	if b[0]|0x20 != 'e' {
 		return n, false
 	}
-	n.exp, ok = scanExponent(b[1:])
+	n.Exponent, ok = scanExponent(b[1:])
 	return n, ok
 }
 
-// Digits are the parts of a finite number, which alias its text. The exponent is clamped far beyond the length of any text.
-type Digits struct {
-	Negative        bool
-	Whole, Fraction []byte
-	Exponent        int
-}
-
-// ScanNumber takes apart what ParseFloat reads as a finite number, however many digits it has.
-func ScanNumber(b []byte) (_ Digits, ok bool) {
-	n, ok := scanNumber(b)
-	return Digits{n.neg, n.ip, n.fp, n.exp}, ok
+// cutSign drops a plus or a minus at the start.
+func cutSign(b []byte) (rest []byte, neg bool) {
+	if len(b) > 0 && isSign(b[0]) {
+		return b[1:], b[0] == '-'
+	}
+	return b, false
 }
 
 func scanExponent(b []byte) (int, bool) {
-	neg := false
-	if len(b) > 0 && (b[0] == '-' || b[0] == '+') {
-		neg = b[0] == '-'
-		b = b[1:]
-	}
+	b, neg := cutSign(b)
 	if len(b) == 0 || digitRun(b) != len(b) {
 		return 0, false
 	}
@@ -115,13 +103,13 @@ func scanExponent(b []byte) (int, bool) {
 
 // scaled is |n| * 10^scale cut to an integer, whether half a unit or more was cut
 // off, and whether 128 bits hold it. It works on digits alone: no floating point.
-func (n *number) scaled(scale int) (m uint128, half, ok bool) {
-	ip, fp := n.ip, n.fp
+func (n *Digits) scaled(scale int) (m uint128, half, ok bool) {
+	ip, fp := n.Whole, n.Fraction
 	for len(ip) > 0 && ip[0] == '0' {
 		ip = ip[1:]
 	}
 	// take is the count of leading digits that make the integer.
-	take := len(ip) + n.exp + scale
+	take := len(ip) + n.Exponent + scale
 	if len(ip) == 0 {
 		for len(fp) > 0 && fp[0] == '0' {
 			fp = fp[1:]
@@ -152,6 +140,16 @@ func (n *number) scaled(scale int) (m uint128, half, ok bool) {
 	}
 	ip, fp = ip[i:], fp[j:]
 	return m, len(ip) > 0 && ip[0] >= '5' || len(ip) == 0 && len(fp) > 0 && fp[0] >= '5', true
+}
+
+// rounded is n * 10^scale rounded half away from zero, and whether an Int128 holds it.
+func (n *Digits) rounded(scale int) (Int128, bool) {
+	m, half, ok := n.scaled(scale)
+	if ok && half {
+		m, ok = m.mulAdd(1, 1)
+	}
+	v, fits := m.signed(n.Negative)
+	return v, ok && fits
 }
 
 // digits appends decimal digits to m, and says whether it still fits.

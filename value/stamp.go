@@ -141,19 +141,13 @@ func (c *cursor) year(n int) int {
 func (c *cursor) timeOfDate(s *stamp) bool {
 	switch {
 	case isBlank(c.b[0]):
-		c.blanks()
+		c.b = trimBlanks(c.b)
 		return c.time(s)
 	case c.skip('T'), c.skip('t'), c.skip(':'):
 		return c.time(s)
 	}
 	// Only a whole time, since 2024-03-09-05:00 is a date with a zone.
 	return c.punctuation() != 0 && c.short(&s.hour) && c.minuteAndSecond(s)
-}
-
-func (c *cursor) blanks() {
-	for len(c.b) > 0 && isBlank(c.b[0]) {
-		c.b = c.b[1:]
-	}
 }
 
 // clock reads HHMMSS, whose digits are counted.
