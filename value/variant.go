@@ -188,29 +188,8 @@ func appendCanonicalNumber(dst, token []byte) []byte {
 // jsonLength is the length of the JSON value that b begins with. For other bytes it is some
 // number up to their length.
 func jsonLength(b []byte) int {
-	depth := 0
-	for i := 0; i < len(b); i++ {
-		switch b[i] {
-		case '"':
-			for i++; i < len(b) && b[i] != '"'; i++ {
-				if b[i] == '\\' {
-					i++
-				}
-			}
-			if depth == 0 {
-				return min(i+1, len(b))
-			}
-		case '{', '[':
-			depth++
-		case '}', ']':
-			if depth--; depth <= 0 {
-				return i + 1 + depth
-			}
-		case ',', ' ', '\t', '\n', '\r':
-			if depth == 0 {
-				return i
-			}
-		}
+	if n := jsonscan.Skip(b, 0); n > 0 {
+		return n
 	}
 	return len(b)
 }
@@ -287,7 +266,7 @@ func (p Path) Child(key string) Path { return Path(AppendQuoted([]byte(p), []byt
 func (p Path) Keys() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for rest := []byte(p); len(rest) > 0; {
-			n := max(jsonLength(rest), 1)
+			n := jsonLength(rest)
 			if !yield(string(rest[:n])) {
 				return
 			}

@@ -58,8 +58,8 @@ func Value(b []byte, i, depth int) (end int, escaped bool) {
 func Skip(b []byte, start int) int {
 	depth := 0
 	for i := start; i < len(b); i++ {
-		switch c := b[i]; {
-		case c == '"':
+		switch b[i] {
+		case '"':
 			for i++; i < len(b) && b[i] != '"'; i++ {
 				if b[i] == '\\' {
 					i++
@@ -68,14 +68,16 @@ func Skip(b []byte, start int) int {
 			if depth == 0 && i < len(b) {
 				return i + 1
 			}
-		case c == '{' || c == '[':
+		case '{', '[':
 			depth++
-		case depth == 0 && (c == ',' || c == '}' || c == ']' || IsSpace(c)):
-			return i
-		case c == '}' || c == ']':
+		case '}', ']':
 			depth--
+			if depth <= 0 {
+				return i + 1 + depth // a bracket that the value has not opened is no part of it
+			}
+		case ',', ' ', '\t', '\n', '\r':
 			if depth == 0 {
-				return i + 1
+				return i
 			}
 		}
 	}
