@@ -22,7 +22,7 @@ const twinSuffix = " (respelled)"
 
 // TakesWords reports whether source field i gets JSON's true and false as they are written.
 func (m *Mapping) TakesWords(i int) bool {
-	t, _ := m.FieldType(i)
+	t := m.FieldType(i)
 	return t.IsVar() || t.Kind == value.Boolean
 }
 
@@ -93,7 +93,7 @@ func (m *Mapping) withTwins(text string) string {
 		}
 		for _, name := range c.names {
 			if f := m.FieldOf(name.Name); f >= 0 && c.words != c.digits {
-				if t, _ := m.FieldType(f); c.words && !m.TakesWords(f) || c.digits && t.Kind == value.Boolean {
+				if c.words && !m.TakesWords(f) || c.digits && m.FieldType(f).Kind == value.Boolean {
 					edits = append(edits, name.Replace(string(token.AppendName(nil, name.Name+twinSuffix))))
 				}
 			}

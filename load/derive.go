@@ -167,10 +167,7 @@ func (s *step) needsDerived() bool {
 }
 
 func (m *Mapping) step(o *MappingOptions, list []computed, filter, where string) (*step, error) {
-	spec := &ProgramSpec{Columns: m.table.Stored(), Now: o.Now.In(o.Location)}
-	for _, s := range m.sources {
-		spec.Sources = append(spec.Sources, s.name)
-	}
+	spec := &ProgramSpec{Sources: slices.Clone(m.sources), Columns: m.table.Stored(), Now: o.Now.In(o.Location)}
 	s := &step{filter: -1, where: -1}
 	for _, c := range list {
 		name := m.table.Columns[c.col].Name

@@ -2,7 +2,6 @@ package load
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -20,8 +19,10 @@ import (
 type Mapping struct {
 	table *meta.Table
 	types []value.Type
-	// sources are the fields in file (or jsonpaths) order.
-	sources []source
+	// sources are the names of the fields in file (or jsonpaths) order. fieldColumns has the first
+	// column of each, or noColumn for one that is not loaded as it is.
+	sources      []string
+	fieldColumns []*meta.Column
 	// sourceNames and columnNames are indexes by lower-case name, made when they
 	// are needed.
 	sourceNames, columnNames map[string]int
@@ -69,12 +70,6 @@ type Mapping struct {
 	replaces bool
 	// conditionFields are those of the filter, of where and of the delete sign.
 	filterFields, whereFields, conditionFields []int
-}
-
-type source struct {
-	name string
-	// col is the table's column, or -1: read and not loaded as it is.
-	col int
 }
 
 type target struct {
@@ -162,18 +157,19 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 	if o.Flexible || o.Partial && o.Sparse {
 		m.omitByRow()
 	}
+	m.sources = slices.Clone(o.Columns)
 	if o.Flexible {
-		for i := range t.Columns {
-			o.Columns = append(o.Columns, t.Columns[i].Name)
-		}
+		m.sources = appendNames(m.sources, t.Columns)
+	} else if o.Columns == nil {
+		m.sources = appendNames(nil, t.Visible())
 	}
-	m.bindSources(o.Columns)
+	m.fieldColumns = slices.Repeat([]*meta.Column{&noColumn}, len(m.sources))
 	computed, err := m.derive(&o, given)
 	if err != nil {
 		return nil, err
 	}
 	if !o.Explicit {
-		m.bindTargets(given, o.Columns == nil)
+		m.bindTargets(given, o.Columns == nil && !o.Flexible)
 	}
 	for i := range t.Columns {
 		if given[i] {
@@ -210,25 +206,20 @@ func NewMapping(t *meta.Table, o MappingOptions) (*Mapping, error) {
 	return m, nil
 }
 
-func (m *Mapping) bindSources(columns []string) {
-	if columns == nil {
-		for i := range m.table.Visible() {
-			m.sources = append(m.sources, source{m.table.Columns[i].Name, -1})
-		}
-		return
+func appendNames(names []string, columns []meta.Column) []string {
+	for i := range columns {
+		names = append(names, columns[i].Name)
 	}
-	for _, name := range columns {
-		m.sources = append(m.sources, source{name, -1})
-	}
+	return names
 }
 
 // bindTargets lets the sources that are called as a column go there; same says
 // that the sources are the columns.
 func (m *Mapping) bindTargets(given []bool, same bool) {
-	for f, s := range m.sources {
+	for f, name := range m.sources {
 		col := f
 		if !same {
-			col = m.columnOf(s.name)
+			col = m.columnOf(name)
 		}
 		if col >= 0 && !given[col] {
 			given[col] = true
@@ -239,8 +230,8 @@ func (m *Mapping) bindTargets(given []bool, same bool) {
 
 func (m *Mapping) target(field, col int) {
 	m.targets = append(m.targets, target{field: field, col: col, varies: m.types[col].IsVar()})
-	if m.sources[field].col < 0 {
-		m.sources[field].col = col
+	if m.fieldColumns[field] == &noColumn {
+		m.fieldColumns[field] = &m.table.Columns[col]
 	}
 }
 
@@ -259,8 +250,8 @@ func (m *Mapping) columnOf(name string) int {
 func (m *Mapping) FieldOf(name string) int {
 	if m.sourceNames == nil {
 		m.sourceNames = make(map[string]int, len(m.sources))
-		for i, s := range m.sources {
-			m.sourceNames[strings.ToLower(s.name)] = i
+		for i, source := range m.sources {
+			m.sourceNames[strings.ToLower(source)] = i
 		}
 	}
 	return lookup(m.sourceNames, name)
@@ -314,14 +305,14 @@ func (m *Mapping) hasDefault(col int) bool {
 // Table is the table that the load is for.
 func (m *Mapping) Table() *meta.Table { return m.table }
 
-// Location is the load's time zone; nil means UTC.
+// Location is the load's time zone.
 func (m *Mapping) Location() *time.Location { return m.opts.Loc }
 
 // Fields is the number of source fields of a row.
 func (m *Mapping) Fields() int { return len(m.sources) }
 
 // FieldName is the name of source field i.
-func (m *Mapping) FieldName(i int) string { return m.sources[i].name }
+func (m *Mapping) FieldName(i int) string { return m.sources[i] }
 
 // UsesFields reports whether anything of a source row matters to the load, as it
 // does unless all columns are constants.
@@ -329,36 +320,23 @@ func (m *Mapping) UsesFields() bool {
 	return len(m.targets) > 0 || len(m.steps) > 0 && len(m.steps[0].prog.Sources) > 0
 }
 
-// FieldType is the type of the column that source field i goes to; ok is false
-// if the field is not loaded.
-func (m *Mapping) FieldType(i int) (t value.Type, ok bool) {
-	col := m.sources[i].col
-	if col < 0 {
-		return value.Type{}, false
-	}
-	return m.types[col], true
-}
+// FieldColumn is the column that source field i goes to, or a zero Column. It is not to be changed.
+func (m *Mapping) FieldColumn(i int) *meta.Column { return m.fieldColumns[i] }
 
-// FieldColumn is the column of FieldType, or a zero Column. It is not to be changed.
-func (m *Mapping) FieldColumn(i int) *meta.Column {
-	if col := m.sources[i].col; col >= 0 {
-		return &m.table.Columns[col]
-	}
-	return &noColumn
-}
+// FieldType is the type of FieldColumn.
+func (m *Mapping) FieldType(i int) value.Type { return m.fieldColumns[i].Type }
 
 var noColumn meta.Column
 
 // TakesJSON reports whether source field i goes to VARIANT columns and nowhere else. A string
 // may then keep its quotes, so that "1" does not become a number.
 func (m *Mapping) TakesJSON(i int) bool {
-	t, _ := m.FieldType(i)
-	return t.Kind == value.Variant && m.goesOnlyTo(i, value.Variant)
+	return m.FieldType(i).Kind == value.Variant && m.goesOnlyTo(i, value.Variant)
 }
 
 // TakesIntegers reports whether source field i goes to integer columns and nowhere else. A number may then be rounded.
 func (m *Mapping) TakesIntegers(i int) bool {
-	t, _ := m.FieldType(i)
+	t := m.FieldType(i)
 	return t.Kind >= value.TinyInt && t.Kind <= value.LargeInt && m.goesOnlyTo(i, t.Kind)
 }
 
@@ -391,5 +369,5 @@ func (m *Mapping) typeName(col int) string {
 	if t.IsNested() {
 		return t.String() // the names of fields keep their case
 	}
-	return strings.ToUpper(fmt.Sprint(t))
+	return strings.ToUpper(t.String())
 }

@@ -59,8 +59,8 @@ func (r *Rows) IgnoredDelete(mark string) string {
 // bindMarks finds the source fields that may mark deletes, and that nothing uses. given are the columns that the load names.
 func (m *Mapping) bindMarks(given []bool) {
 	m.lacksSign = m.table.Keys == meta.UniqueKeys && m.sign >= 0 && !given[m.sign]
-	for f, s := range m.sources {
-		if s.col < 0 && m.IgnoresMark(s.name) && !slices.ContainsFunc(m.steps, func(s *step) bool { return slices.Contains(s.prog.Sources, f) }) {
+	for f, name := range m.sources {
+		if m.fieldColumns[f] == &noColumn && m.IgnoresMark(name) && !slices.ContainsFunc(m.steps, func(s *step) bool { return slices.Contains(s.prog.Sources, f) }) {
 			m.marks = append(m.marks, f)
 		}
 	}

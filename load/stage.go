@@ -75,7 +75,7 @@ func (r *Rows) stageRow(fields [][]byte, lacking partSet, line []byte) {
 		case !utf8.Valid(text):
 			c.AppendNull()
 			if damaged = true; reason == "" {
-				reason = fmt.Sprintf("column_name[%s], the value is not valid UTF-8", r.m.sources[f].name)
+				reason = fmt.Sprintf("column_name[%s], the value is not valid UTF-8", r.m.FieldName(f))
 			}
 		default:
 			c.AppendBytes(r.m.input(i, text))

@@ -18,7 +18,7 @@ func (m *Mapping) TakesValue(field int) bool {
 		return t.field == field && (typ.IsVar() && typ.Kind != value.Array || value.HasOwnRule(typ, m.table.Columns[t.col].Declared))
 	}
 	computed := m.steps != nil && slices.Contains(m.steps[0].prog.Sources, field)
-	return m.sources[field].col >= 0 && !computed && !slices.ContainsFunc(m.targets, needsText)
+	return m.fieldColumns[field] != &noColumn && !computed && !slices.ContainsFunc(m.targets, needsText)
 }
 
 // AppendTyped is Append for fields that may be values, as block.Column.AppendExact takes them. types has those of

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"io"
-	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/load"
@@ -50,7 +49,7 @@ func NewDecoder(in *load.Input, m *load.Mapping, o Options) *Decoder {
 	return &Decoder{
 		in: in, m: m, o: o, ends: make([]int, m.Fields()), fields: make([][]byte, m.Fields()),
 		offered: make([]value.Type, m.Fields()), types: make([]value.Type, m.Fields()),
-		p: printer{text: []byte{}, limit: in.MaxRow(), zone: cmp.Or(m.Location(), time.UTC)},
+		p: printer{text: []byte{}, limit: in.MaxRow(), zone: m.Location()},
 	}
 }
 
@@ -113,27 +112,15 @@ func (d *Decoder) printField(i int, f *field) {
 	switch {
 	case d.offered[i].Kind != value.Invalid && d.p.value(f, d.row):
 		d.types[i] = d.offered[i]
-	case f.isFlightTime && d.takesTime(i):
+	case f.isFlightTime && d.m.FieldType(i).Kind == value.Time: // which would read a number as hours, minutes and seconds
 		d.p.flightTime(f, d.row)
-	case f.kind != boolean || d.takesWords(i):
+	case f.kind != boolean || d.m.TakesWords(i):
 		d.p.column(f, d.row)
 	case bit(f.values, d.row):
 		d.p.text = append(d.p.text, '1')
 	default:
 		d.p.text = append(d.p.text, '0')
 	}
-}
-
-// takesWords reports whether a source field gets true and false, and not 1 and 0, as from JSON.
-func (d *Decoder) takesWords(i int) bool {
-	t, _ := d.m.FieldType(i)
-	return t.IsVar() || t.Kind == value.Boolean
-}
-
-// takesTime reports whether a source field goes to a TIME, which would read a number as hours, minutes and seconds.
-func (d *Decoder) takesTime(i int) bool {
-	t, _ := d.m.FieldType(i)
-	return t.Kind == value.Time
 }
 
 // count adds to the text of all rows.

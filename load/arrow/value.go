@@ -11,8 +11,8 @@ import (
 func (d *Decoder) offerValues() {
 	for i, at := range d.sources {
 		d.offered[i] = value.Type{}
-		if to, _ := d.m.FieldType(i); at >= 0 && d.m.TakesValue(i) {
-			d.offered[i] = d.columns[at].typeFor(to)
+		if at >= 0 && d.m.TakesValue(i) {
+			d.offered[i] = d.columns[at].typeFor(d.m.FieldType(i))
 		}
 	}
 }

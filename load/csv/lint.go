@@ -154,8 +154,8 @@ func (d *Decoder) countNames() (known, misplaced int) {
 // looksLikeValues reports whether the row has numbers or dates wherever its columns want them.
 func (d *Decoder) looksLikeValues() (some bool) {
 	for i, f := range d.fields[:min(len(d.fields), d.lint.r.Mapping().Fields())] {
-		t, loaded := d.lint.r.Mapping().FieldType(i)
-		if !loaded || t.IsVar() || len(f) == 0 {
+		t := d.lint.r.Mapping().FieldType(i)
+		if t.Kind == value.Invalid || t.IsVar() || len(f) == 0 {
 			continue
 		}
 		if block.New([]value.Type{t}).Col(0).AppendText(f, &block.ConvertOptions{}) != nil {
@@ -261,7 +261,7 @@ func (d *Decoder) suspect(c cause, line []byte, format string, args ...any) (fil
 func (d *Decoder) checkCR(line []byte, first bool) (filtered bool) {
 	w, hasCR := &d.lint, bytes.HasPrefix(d.in.Bytes()[len(line):], crlf)
 	if first {
-		t, _ := w.r.Mapping().FieldType(min(d.want, w.r.Mapping().Fields()) - 1)
+		t := w.r.Mapping().FieldType(min(d.want, w.r.Mapping().Fields()) - 1)
 		w.onlyLF = !hasCR && t.IsVar()
 	}
 	return w.onlyLF && hasCR &&
@@ -291,7 +291,7 @@ func (d *Decoder) checkFirst(line []byte) {
 		if i > 0 && len(f) > 0 && f[0] == ' ' && (len(f) == 1 || f[1] != ' ') {
 			spaced++
 		}
-		if t, _ := r.Mapping().FieldType(i); t.Kind < value.Char || t.Kind > value.String || len(f) == 0 {
+		if t := r.Mapping().FieldType(i); t.Kind < value.Char || t.Kind > value.String || len(f) == 0 {
 			continue
 		}
 		if texts++; len(f) > 1 && f[0] == '"' && f[len(f)-1] == '"' {

@@ -86,7 +86,7 @@ func newRowReader(m *load.Mapping, paths []Path) *rowReader {
 		if paths == nil {
 			rr.byName.add(strings.ToLower(m.FieldName(i)), i)
 		}
-		t, _ := m.FieldType(i)
+		t := m.FieldType(i)
 		rr.asWritten[i] = m.TakesWords(i)
 		rr.integers[i] = m.TakesIntegers(i)
 		rr.asJSON[i], rr.documents[i] = m.TakesJSON(i), t.IsJSON() || t.IsNested()

@@ -96,7 +96,7 @@ func (d *Decoder) start(r *load.Rows) (err error) {
 		}
 		d.cols[i] = len(wanted)
 		wanted = append(wanted, at)
-		t, _ := d.m.FieldType(i)
+		t := d.m.FieldType(i)
 		types = append(types, value.Type{})
 		if d.m.TakesValue(i) {
 			types[d.cols[i]] = t
