@@ -54,19 +54,16 @@ func (h *hadoopReader) Read(p []byte) (int, error) {
 // next decompresses the next block.
 func (h *hadoopReader) next() error {
 	h.block, h.at = h.block[:0], 0
-	if h.left == 0 {
-		n, err := h.length(io.EOF)
-		if err != nil {
-			return err
-		}
+	n, err := h.length()
+	switch {
+	case err != nil && h.left == 0:
+		return err
+	case err != nil:
+		return cutShort(err)
+	case h.left == 0:
 		h.left = n
 		return nil // a group of nothing has no block
-	}
-	n, err := h.length(io.ErrUnexpectedEOF)
-	if err != nil {
-		return err
-	}
-	if n > maxHadoopBlock {
+	case n > maxHadoopBlock:
 		return fmt.Errorf("a block of %d packed bytes is longer than %d", n, maxHadoopBlock)
 	}
 	h.compressed = slices.Grow(h.compressed[:0], n)[:n]
@@ -83,15 +80,11 @@ func (h *hadoopReader) next() error {
 	return nil
 }
 
-// length reads four bytes; atEnd is the error if there is none.
-func (h *hadoopReader) length(atEnd error) (int, error) {
+// length reads four bytes, and returns io.EOF if there is none.
+func (h *hadoopReader) length() (int, error) {
 	var b [4]byte
-	if _, err := io.ReadFull(h.r, b[:]); errors.Is(err, io.EOF) {
-		return 0, atEnd
-	} else if err != nil {
-		return 0, err
-	}
-	return int(binary.BigEndian.Uint32(b[:])), nil
+	_, err := io.ReadFull(h.r, b[:])
+	return int(binary.BigEndian.Uint32(b[:])), err
 }
 
 func cutShort(err error) error {

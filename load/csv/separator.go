@@ -26,26 +26,17 @@ func Separator(header string) (string, error) {
 			continue
 		}
 		i += 2
-		switch c := header[i-1]; c {
-		case 'x', 'X':
+		switch letter := strings.IndexByte(`nrt0\`, header[i-1]); {
+		case letter >= 0:
+			out.WriteByte("\n\r\t\x00\\"[letter])
+		case header[i-1] == 'x', header[i-1] == 'X':
 			n, err := hexRun(&out, header[i:])
 			if err != nil {
 				return "", err
 			}
 			i += n
-		case 'n':
-			out.WriteByte('\n')
-		case 'r':
-			out.WriteByte('\r')
-		case 't':
-			out.WriteByte('\t')
-		case '0':
-			out.WriteByte(0)
-		case '\\':
-			out.WriteByte('\\')
 		default:
-			out.WriteByte('\\')
-			out.WriteByte(c)
+			out.WriteString(header[i-2 : i])
 		}
 	}
 	return out.String(), nil

@@ -1,6 +1,7 @@
 package errlog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -77,29 +78,17 @@ func (s *Store) Open(name string) (io.ReadCloser, int64, error) {
 // Sweep removes the files that are older than the retention at the time now.
 func (s *Store) Sweep(ctx context.Context, now time.Time) error {
 	err := filepath.WalkDir(s.o.Dir, func(path string, d fs.DirEntry, err error) error {
-		if err != nil {
+		if err := cmp.Or(err, ctx.Err()); err != nil || d.IsDir() || !strings.HasPrefix(d.Name(), "error_log_") {
 			return err
-		}
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		if d.IsDir() || !strings.HasPrefix(d.Name(), "error_log_") {
-			return nil
 		}
 		info, err := d.Info()
+		if err == nil && now.Sub(info.ModTime()) >= s.o.Retention {
+			err = os.Remove(path)
+		}
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
-		if err != nil {
-			return err
-		}
-		if now.Sub(info.ModTime()) < s.o.Retention {
-			return nil
-		}
-		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-		return nil
+		return err
 	})
 	if err != nil {
 		return fmt.Errorf("cannot sweep error logs: %w", err)

@@ -50,15 +50,14 @@ type logicalType struct {
 }
 
 func logicalTypeOf(field value) logicalType {
-	preset, _ := member(field, "default")
-	if items, ok := member(field, "items"); ok {
+	preset := member(field, "default")
+	if items := member(field, "items"); items.raw != nil {
 		field = items
 	}
 	var name, parameters, base value
 	pick(field, []string{"name", "parameters", "type"}, &name, &parameters, &base)
-	scale, _ := member(parameters, "scale")
 	full := name.text()
-	return logicalType{full[strings.LastIndexByte(full, '.')+1:], scale.text(), base.text(), string(preset.raw)}
+	return logicalType{full[strings.LastIndexByte(full, '.')+1:], member(parameters, "scale").text(), base.text(), string(preset.raw)}
 }
 
 var schemaSeed = maphash.MakeSeed()
@@ -81,8 +80,7 @@ func (rr *rowReader) unwrap(v value) value {
 
 // readSchema notes the types of a struct's fields. Those of a message's row are one level down.
 func (rr *rowReader) readSchema(v value, outermost bool) {
-	list, _ := member(v, "fields")
-	all := elementsOf(list)
+	all := elementsOf(member(v, "fields"))
 	for e := all.next(); e.raw != nil; e = all.next() {
 		var field, inner value
 		pick(e, []string{"field", "fields"}, &field, &inner)

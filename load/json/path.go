@@ -42,23 +42,19 @@ func ParsePaths(header string) ([]Path, error) {
 // on the way included, is not found.
 func (p Path) find(v value) (value, bool) {
 	for _, st := range p {
-		var ok bool
 		if st.Member {
-			v, ok = member(v, st.Key)
+			v = member(v, st.Key)
 		} else {
-			v, ok = element(v, st.Index)
-		}
-		if !ok {
-			return value{}, false
+			v = element(v, st.Index)
 		}
 	}
-	return v, true
+	return v, v.raw != nil
 }
 
-// member is the last member of a checked object with a key, in its exact case.
-func member(v value, key string) (found value, ok bool) {
+// member is the last member of a checked object with a key, in its exact case, or the zero value.
+func member(v value, key string) (found value) {
 	pick(v, []string{key}, &found)
-	return found, found.raw != nil
+	return found
 }
 
 func equalKey(k value, key string) bool {
@@ -69,15 +65,14 @@ func equalKey(k value, key string) bool {
 	return ok && string(text) == key
 }
 
-func element(v value, index int) (_ value, ok bool) {
+// element is the zero value if a checked value has no such element.
+func element(v value, index int) value {
 	all := elementsOf(v)
-	for e := all.next(); e.raw != nil; e = all.next() {
-		if index == 0 {
-			return e, true
-		}
-		index--
+	e := all.next()
+	for ; index > 0 && e.raw != nil; index-- {
+		e = all.next()
 	}
-	return value{}, false
+	return e
 }
 
 // LastKey is the key that a path ends with, empty if it ends otherwise.

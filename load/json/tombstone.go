@@ -57,12 +57,12 @@ func (rr *rowReader) collectKey(m *load.Mapping, key value) {
 		return
 	}
 	for _, f := range m.KeyFields() {
-		found, ok := member(key, m.FieldName(f))
+		found := member(key, m.FieldName(f))
 		// The id of $.customer.id is not the key's own id.
-		if last := rr.paths[f].LastKey(); !ok && !slices.Contains(m.KeyFields(), m.FieldOf(last)) {
-			found, ok = member(key, last)
+		if last := rr.paths[f].LastKey(); found.raw == nil && !slices.Contains(m.KeyFields(), m.FieldOf(last)) {
+			found = member(key, last)
 		}
-		if ok && !isPresent(rr.fields[f]) {
+		if found.raw != nil && !isPresent(rr.fields[f]) {
 			rr.fields[f], rr.escaped[f] = found.raw, found.escaped
 		}
 	}

@@ -112,35 +112,29 @@ func (w *writer) reserve(wire []byte, m proto.Message) error {
 
 // countMessages counts a message and those within it, as far as they can be read.
 func countMessages(wire []byte, d protoreflect.MessageDescriptor, depth int) int {
-	n := 1
-	_ = eachField(wire, func(number protowire.Number, content []byte) error {
-		if f := d.Fields().ByNumber(number); f != nil && f.Message() != nil && depth > 0 {
-			n += countMessages(content, f.Message(), depth-1)
+	count := 1
+	for len(wire) > 0 && depth > 0 {
+		number, content, n := nextField(wire)
+		if n < 0 {
+			break
 		}
-		return nil
-	})
-	return n
+		if f := d.Fields().ByNumber(number); content != nil && f != nil && f.Message() != nil {
+			count += countMessages(content, f.Message(), depth-1)
+		}
+		wire = wire[n:]
+	}
+	return count
 }
 
-// each calls do with every occurrence of one field of a message.
+// each calls do with every occurrence of a field that has a length.
 func each(wire []byte, field protowire.Number, do func(content []byte) error) error {
-	return eachField(wire, func(number protowire.Number, content []byte) error {
-		if number != field {
-			return nil
-		}
-		return do(content)
-	})
-}
-
-// eachField calls do with the fields of a message that have a length.
-func eachField(wire []byte, do func(number protowire.Number, content []byte) error) error {
 	for len(wire) > 0 {
 		number, content, n := nextField(wire)
 		if n < 0 {
 			return malformed(protowire.ParseError(n))
 		}
-		if content != nil {
-			if err := do(number, content); err != nil {
+		if number == field && content != nil {
+			if err := do(content); err != nil {
 				return err
 			}
 		}
