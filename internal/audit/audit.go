@@ -6,13 +6,13 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/tcp"
 )
 
 const (
@@ -64,7 +64,7 @@ func (v *Events) Load(e Load) {
 	if MayQuoteRows(e.Err) {
 		e.Err = errors.New(RowsRefused)
 	}
-	g := group{client: hostOf(e.Client), via: e.Via, db: clip(e.DB, maxName), table: clip(e.Table, maxName), failed: e.Err != nil}
+	g := group{client: tcp.Host(e.Client), via: e.Via, db: clip(e.DB, maxName), table: clip(e.Table, maxName), failed: e.Err != nil}
 	v.log.add(source{kind: e.Module, user: e.User}, g, e.Rows, e.Err, func() []any {
 		return []any{
 			"client", g.client, "user", clip(e.User, maxName), "db", g.db, "table", g.table, "state", g.state(), "time_ms", e.Elapsed.Milliseconds(),
@@ -88,7 +88,7 @@ func (v *Events) Login(via, client, user string, err error) {
 		return
 	}
 	// All names without an account share one allowance, so that invented names neither raise the rate nor hide an account.
-	from, g := source{kind: login}, group{client: hostOf(client), via: via, failed: true}
+	from, g := source{kind: login}, group{client: tcp.Host(client), via: via, failed: true}
 	if v.isAccount(user) {
 		from.user = user
 	}
@@ -102,7 +102,7 @@ func (v *Events) UncheckedLogin(client, user string) {
 	if v == nil {
 		return
 	}
-	g := group{client: hostOf(client), via: "skip_localhost_auth_check"}
+	g := group{client: tcp.Host(client), via: "skip_localhost_auth_check"}
 	v.log.add(source{kind: login, user: user, kept: true}, g, 0, nil, func() []any {
 		return []any{"client", g.client, "user", user, "state", g.state(), "via", g.via}
 	})
@@ -113,13 +113,6 @@ func (v *Events) HTTPLogin(via string, r *http.Request, user string, err error) 
 	if err != nil && (user != "" || r.Header.Get("Authorization") != "" || r.Header.Get("Token") != "") {
 		v.Login(via, r.RemoteAddr, user, err)
 	}
-}
-
-func hostOf(address string) string {
-	if host, _, err := net.SplitHostPort(address); err == nil {
-		return host
-	}
-	return address
 }
 
 // clip cuts a text after limit bytes.

@@ -211,7 +211,7 @@ func (g *Gossip) join(ctx context.Context, seeds []string, log *slog.Logger) {
 func (g *Gossip) missing(ctx context.Context, seeds []string) []string {
 	members := map[string]bool{}
 	for _, m := range g.list.Members() {
-		members[net.JoinHostPort(m.Addr.String(), strconv.Itoa(int(m.Port)))] = true
+		members[m.Address()] = true
 	}
 	var out []string
 	for _, s := range seeds {

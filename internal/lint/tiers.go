@@ -16,7 +16,7 @@ var tiers = [][]string{
 }
 
 // basics import nothing of this module, so the other packages of tier 0 may use them too.
-var basics = []string{"internal/bin", "internal/bitmap", "internal/origin", "internal/spell", "internal/tcp"}
+var basics = []string{"internal/bin", "internal/bitmap", "internal/origin", "internal/retry", "internal/spell", "internal/tcp"}
 
 // door is a third-party module that one package alone may import.
 type door struct {

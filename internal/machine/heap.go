@@ -8,6 +8,8 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"dorisgo/internal/retry"
 )
 
 // usage is the memory of the process at one moment, in bytes.
@@ -39,12 +41,11 @@ func ShareMemory(ctx context.Context, limit int64, release func()) {
 		return
 	}
 	defer statm.Close()
-	tick := time.NewTicker(every)
-	defer tick.Stop()
 	var collected time.Time
 	resting := rest{looked: time.Now()}
 	// left is what stayed after the last release: a full process is not swept at each poll.
-	for left := int64(0); ctx.Err() == nil; {
+	var left int64
+	for range retry.NowAndEvery(ctx, every) {
 		u := readUsage(statm)
 		debug.SetMemoryLimit(min(given, u.heapLimit(limit)))
 		if left = min(left, u.resident); u.resident > max(limit/3*2, left+limit/32) {
@@ -64,10 +65,6 @@ func ShareMemory(ctx context.Context, limit int64, release func()) {
 			runtime.GC() // pools let go only at the second collection
 			debug.FreeOSMemory()
 			release()
-		}
-		select {
-		case <-ctx.Done():
-		case <-tick.C:
 		}
 	}
 }

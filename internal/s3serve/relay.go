@@ -61,7 +61,7 @@ func readPiece(ctx context.Context, own Store, r *objectpb.ReadRequest, buf []by
 // node has it.
 func OpenRemote(ctx context.Context, pool *peer.Pool, node peer.Node, p Path) (Object, error) {
 	calls := pool.Calls(node, relayService)
-	o := &remote{read: func(offset, length int64) (*objectpb.ReadReply, error) {
+	read := func(offset, length int64) (*objectpb.ReadReply, error) {
 		ctx, cancel := context.WithTimeout(ctx, relayWait)
 		defer cancel()
 		reply := &objectpb.ReadReply{}
@@ -69,24 +69,21 @@ func OpenRemote(ctx context.Context, pool *peer.Pool, node peer.Node, p Path) (O
 			return nil, err
 		}
 		return reply, nil
-	}}
-	reply, err := o.read(0, 0)
+	}
+	reply, err := read(0, 0)
 	if err != nil {
 		return nil, err
 	}
-	o.size = reply.Size
-	return o, nil
+	return objectOf(remote(read), reply.Size), nil
 }
 
-type remote struct {
-	read func(offset, length int64) (*objectpb.ReadReply, error)
-	size int64
-}
+// remote reads a piece of an object from the node that has it.
+type remote func(offset, length int64) (*objectpb.ReadReply, error)
 
-// ReadAt implements Object.
-func (o *remote) ReadAt(b []byte, at int64) (n int, err error) {
+// ReadAt implements io.ReaderAt.
+func (read remote) ReadAt(b []byte, at int64) (n int, err error) {
 	for n < len(b) {
-		reply, err := o.read(at+int64(n), int64(min(len(b)-n, pieceBytes)))
+		reply, err := read(at+int64(n), int64(min(len(b)-n, pieceBytes)))
 		if err != nil {
 			return n, err
 		}
@@ -97,9 +94,3 @@ func (o *remote) ReadAt(b []byte, at int64) (n int, err error) {
 	}
 	return n, nil
 }
-
-// Size implements Object.
-func (o *remote) Size() int64 { return o.size }
-
-// Close implements Object.
-func (o *remote) Close() error { return nil }

@@ -2,7 +2,6 @@ package s3serve
 
 import (
 	"cmp"
-	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
 	"net/http"
@@ -11,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"dorisgo/internal/signer"
 )
 
 const (
@@ -168,9 +169,7 @@ func (s *signature) madeWith(secret string) bool {
 	toSign := strings.Join([]string{algorithm, s.at.Format(timeLayout), strings.Join(s.scope, "/"), hex.EncodeToString(s.request[:])}, "\n")
 	mac := []byte("AWS4" + secret)
 	for _, part := range append(slices.Clip(s.scope), toSign) {
-		m := hmac.New(sha256.New, mac)
-		_, _ = m.Write([]byte(part)) // writing to a hash cannot fail
-		mac = m.Sum(nil)
+		mac = signer.Sign(mac, "%s", part)
 	}
-	return hmac.Equal(mac, s.mac)
+	return signer.Equal(mac, s.mac)
 }

@@ -23,9 +23,12 @@ type Object interface {
 }
 
 // Bytes is an object in memory. Nobody may change b afterwards.
-func Bytes(b []byte) Object { return inMemory{bytes.NewReader(b)} }
+func Bytes(b []byte) Object { return objectOf(bytes.NewReader(b), int64(len(b))) }
 
-type inMemory struct{ *bytes.Reader }
+// objectOf makes an object of a reader that holds nothing open.
+func objectOf(r io.ReaderAt, size int64) Object { return nopCloser{io.NewSectionReader(r, 0, size)} }
+
+type nopCloser struct{ *io.SectionReader }
 
 // Close implements Object.
-func (inMemory) Close() error { return nil }
+func (nopCloser) Close() error { return nil }

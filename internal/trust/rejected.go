@@ -2,9 +2,10 @@ package trust
 
 import (
 	"log/slog"
-	"net"
 	"sync"
 	"time"
+
+	"dorisgo/internal/tcp"
 )
 
 // maxRejected bounds the rejected peers that are remembered in an hour; more are left out.
@@ -32,10 +33,7 @@ func (s *RejectedPeers) Refused(from, port, why string) {
 	if s == nil {
 		return
 	}
-	host, _, err := net.SplitHostPort(from)
-	if err != nil {
-		host = from
-	}
+	host := tcp.Host(from)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if now := time.Now(); now.Sub(s.since) >= time.Hour {
