@@ -21,12 +21,8 @@ type Case struct {
 // Types are the types of Limits, each once, in order.
 func Types() []value.Type {
 	var types []value.Type
-	seen := map[value.Type]bool{}
-	for _, c := range Limits() {
-		if !seen[c.Type] {
-			seen[c.Type] = true
-			types = append(types, c.Type)
-		}
+	for _, g := range groups {
+		types = append(types, g.typ)
 	}
 	return types
 }
