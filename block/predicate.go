@@ -206,7 +206,7 @@ func (b *Block) Without(have []value.Column, predicates []Predicate) (*Block, er
 func Tested(predicates []Predicate) (cols []value.Column) {
 	for _, p := range slices.Backward(predicates) {
 		for _, t := range p {
-			if c := t.Column; !slices.ContainsFunc(cols, func(o value.Column) bool { return o.UniqueID == c.UniqueID }) {
+			if c := t.Column; PlaceOf(cols, c.UniqueID) < 0 {
 				c.Name = "tested" + strconv.Itoa(len(cols))
 				cols = append(cols, c)
 			}

@@ -1,8 +1,6 @@
 package block
 
 import (
-	"slices"
-
 	"dorisgo/doriserr"
 	"dorisgo/value"
 )
@@ -18,7 +16,7 @@ func (b *Block) Project(have, want []value.Column) (*Block, error) {
 	for i := range want {
 		var err error
 		dst := out.Col(i)
-		at := slices.IndexFunc(have, func(c value.Column) bool { return c.UniqueID == want[i].UniqueID })
+		at := PlaceOf(have, want[i].UniqueID)
 		switch {
 		case want[i].Path != "":
 			err = dst.fillPath(b, at, &want[i])
@@ -36,6 +34,19 @@ func (b *Block) Project(have, want []value.Column) (*Block, error) {
 	out.EndRows(b.Rows())
 	return out, nil
 }
+
+// PlaceOf is the index of the column with a unique id, -1 if there is none.
+func PlaceOf(cols []value.Column, id int32) int {
+	for i := range cols {
+		if cols[i].UniqueID == id {
+			return i
+		}
+	}
+	return -1
+}
+
+// Defaults is one row that was written before any of the columns existed.
+func Defaults(cols []value.Column) (*Block, error) { return (&Block{rows: 1}).Project(nil, cols) }
 
 // convert appends values of an earlier type of the column, through their text,
 // the way ALTER converts them.

@@ -86,9 +86,7 @@ func (w *Writer) copyFilters(p *part) {
 // WriteDefaults writes a tail that gives the file more columns, in which each row has the column's default.
 // The tail takes the place of the footer, and needs nothing but the footer. Only other programs read the result.
 func (r *Reader) WriteDefaults(out io.Writer, added []value.Column) (tailBytes int64, _ error) {
-	row := block.New(nil)
-	row.EndRow()
-	row, err := row.Project(nil, added)
+	row, err := block.Defaults(added)
 	if err != nil {
 		return 0, err
 	}

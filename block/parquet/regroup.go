@@ -3,7 +3,6 @@ package parquet
 import (
 	"bytes"
 	"context"
-	"slices"
 
 	"dorisgo/block"
 	"dorisgo/value"
@@ -23,7 +22,7 @@ type SeriesKey []int32
 func (k SeriesKey) places(cols []value.Column) (places []int) {
 	at := -1
 	for _, id := range k {
-		at = slices.IndexFunc(cols, func(c value.Column) bool { return c.UniqueID == id })
+		at = block.PlaceOf(cols, id)
 		if at >= 0 {
 			places = append(places, at)
 		}

@@ -82,10 +82,7 @@ func highestKey(layers []layer) (high string) {
 // keysOf leaves out the keys above high, which are most where they begin with a time. It returns nil
 // if the others would take more memory than Options.LargeWorkBytes.
 func (j *job) keysOf(ctx context.Context, runs []rowfile.Run, high string) (*keySet, error) {
-	k := &keySet{}
-	for _, i := range rowset.KeyColumns(j.req.Columns) {
-		k.columns = append(k.columns, j.req.Columns[i])
-	}
+	k := &keySet{columns: rowset.Keys(j.req.Columns)}
 	rows, room := block.New(value.Types(k.columns)), int(j.e.opts.LargeWorkBytes)
 	size := func() int { return 2*rows.Bytes() + keyBytes*rows.Rows() }
 	for _, r := range runs {

@@ -100,7 +100,7 @@ func columnOf(cols []value.Column, id int32, likely int) int {
 	if likely < len(cols) && cols[likely].UniqueID == id {
 		return likely
 	}
-	return slices.IndexFunc(cols, func(c value.Column) bool { return c.UniqueID == id })
+	return block.PlaceOf(cols, id)
 }
 
 // serves reports whether a reader that converts nothing gets the right values of cols. Iceberg
@@ -123,7 +123,7 @@ func (p *piece) serves(cols []value.Column) bool {
 // Only a copy reads rows, and so needs S3 and the disk space for a cold file.
 func (j *job) filePiece(ctx context.Context, rs *tablet.Rowset) (_ *piece, err error) {
 	p := &piece{sources: []*tablet.Rowset{rs}, columns: rs.Columns, rowBytes: rs.Bytes}
-	added := slices.DeleteFunc(slices.Clone(j.req.Columns), func(c value.Column) bool { return c.Default == nil || columnOf(rs.Columns, c.UniqueID, 0) >= 0 })
+	added := slices.DeleteFunc(slices.Clone(j.req.Columns), func(c value.Column) bool { return c.Default == nil || block.PlaceOf(rs.Columns, c.UniqueID) >= 0 })
 	withTail := &piece{sources: p.sources, columns: slices.Concat(rs.Columns, added), rowBytes: rs.Bytes}
 	if !withTail.serves(j.req.Columns) {
 		return j.copyOf(ctx, rs)

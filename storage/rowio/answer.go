@@ -194,7 +194,7 @@ type storedColumns struct {
 func storedColumnsOf(rs *tablet.Rowset, want []value.Column) storedColumns {
 	s := storedColumns{of: rs.ColumnsID, columns: make([]value.Column, 0, len(want)), places: make([]int, 0, len(want))}
 	for i := range rs.Columns {
-		if c := &rs.Columns[i]; slices.ContainsFunc(want, func(w value.Column) bool { return w.UniqueID == c.UniqueID }) {
+		if c := &rs.Columns[i]; block.PlaceOf(want, c.UniqueID) >= 0 {
 			s.columns = append(s.columns, *c)
 			s.places = append(s.places, i)
 		}
@@ -243,16 +243,14 @@ func (a *Answer) readFile(ctx context.Context, rs *tablet.Rowset, rows []missing
 	}
 	f := a.from.Store.File(rs)
 	listRows(&f, rs, slices.SortedFunc(maps.Keys(addresses), pk.Row.Compare))
-	f.Keys = block.New(value.Types(keysOf(rs.Columns)))
+	f.Keys = block.New(value.Types(rowset.Keys(rs.Columns)))
 	for key := range places {
 		if err := pk.DecodeKey(f.Keys, []byte(key)); err != nil {
 			return err
 		}
 	}
 	// The rows come in any order, and their keys tell them apart.
-	cols := slices.DeleteFunc(slices.Clone(rs.Columns), func(c value.Column) bool {
-		return !c.Key && !slices.ContainsFunc(a.decoder.Columns, func(want value.Column) bool { return want.UniqueID == c.UniqueID })
-	})
+	cols := rowset.Keys(rs.Columns, a.decoder.Columns...)
 	keyCols := rowset.KeyColumns(cols)
 	var key []byte
 	for b, err := range a.from.Store.Codec.Read(ctx, f, cols) {

@@ -107,11 +107,9 @@ func (s *Store) expand(rs *tablet.Rowset) func(context.Context, filesum.File) (f
 // Folded yields one row of cols for each key in some rowsets of an AGGREGATE tablet. cols need not include the keys.
 // It leaves out the keys that are not within a domain of cols.
 func (s *Live) Folded(ctx context.Context, rowsets []*tablet.Rowset, cols []value.Column, within domain.Columns) rowfile.Blocks {
-	stored := slices.DeleteFunc(slices.Clone(tablet.Newest(rowsets).Columns), func(c value.Column) bool {
-		return !c.Key && !slices.ContainsFunc(cols, func(wanted value.Column) bool { return wanted.UniqueID == c.UniqueID })
-	})
+	stored := rowset.Keys(tablet.Newest(rowsets).Columns, cols...)
 	for _, c := range cols {
-		if i := slices.IndexFunc(stored, func(o value.Column) bool { return o.UniqueID == c.UniqueID }); i >= 0 && c.Aggregation == value.Sum {
+		if i := block.PlaceOf(stored, c.UniqueID); i >= 0 && c.Aggregation == value.Sum {
 			stored[i].Name, stored[i].Type = c.Name, c.Type // it may have been widened since the last load
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/record"
+	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 )
 
@@ -106,7 +107,7 @@ func (s *Live) AuditIndex(ctx context.Context) error {
 	}
 	audit := pk.NewAudit()
 	for _, rs := range s.Rowsets {
-		keys := keysOf(rs.Columns)
+		keys := rowset.Keys(rs.Columns)
 		err := each(s.liveBlocks(ctx, rs, keys), func(b *block.Block) error {
 			audit.Add(keys, b)
 			return nil

@@ -139,7 +139,7 @@ func projected(have, want []value.Column, visit func(*block.Block) error) func(*
 // eachDelete visits the deleted keys with their sequence values, as rows that have the delete sign.
 func (s *Live) eachDelete(cols []value.Column, forgotten int64, visit func(*block.Block) error) error {
 	const blockRows = 1024
-	have, want := append(keysOf(cols), cols[slices.IndexFunc(cols, isSequence)]), slices.Clone(cols)
+	have, want := append(rowset.Keys(cols), cols[slices.IndexFunc(cols, isSequence)]), slices.Clone(cols)
 	want[slices.IndexFunc(cols, func(c value.Column) bool { return c.DeleteSign })].Default = new("1")
 	visit = projected(have, want, visit)
 	v, err := s.IndexView()
@@ -160,8 +160,4 @@ func (s *Live) eachDelete(cols []value.Column, forgotten int64, visit func(*bloc
 		return err
 	}
 	return visit(rows)
-}
-
-func keysOf(cols []value.Column) []value.Column {
-	return slices.DeleteFunc(slices.Clone(cols), func(c value.Column) bool { return !c.Key })
 }

@@ -110,7 +110,7 @@ func projectPartial(rows *block.Block, have, want []value.Column) (*block.Block,
 	}
 	from, letters := make([]int, len(want)), make([]byte, len(want))
 	for i := range want {
-		from[i] = slices.IndexFunc(have, func(c value.Column) bool { return c.UniqueID == want[i].UniqueID })
+		from[i] = block.PlaceOf(have, want[i].UniqueID)
 	}
 	given := block.New([]value.Type{rowset.GivenColumn.Type}).Col(0)
 	for row := range rows.Rows() {

@@ -6,7 +6,9 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 
+	"dorisgo/block"
 	"dorisgo/internal/bin"
 	"dorisgo/value"
 )
@@ -136,4 +138,9 @@ func KeyColumns(cols []value.Column) []int {
 		}
 	}
 	return keys
+}
+
+// Keys are the key columns among cols, and those that have the unique id of one of also.
+func Keys(cols []value.Column, also ...value.Column) []value.Column {
+	return slices.DeleteFunc(slices.Clone(cols), func(c value.Column) bool { return !c.Key && block.PlaceOf(also, c.UniqueID) < 0 })
 }

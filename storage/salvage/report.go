@@ -146,7 +146,7 @@ var keyEscapes = strings.NewReplacer(`\`, `\\`, "\t", `\t`, "\n", `\n`)
 // keyText returns what writes an encoded key as SELECT INTO OUTFILE would in MySQL: with tabs between
 // its columns, backslashes as escapes and \N for NULL. A key that cannot be decoded gives "".
 func keyText(cols []value.Column) func(key []byte) string {
-	row := noRows(slices.DeleteFunc(slices.Clone(cols), func(c value.Column) bool { return !c.Key }))
+	row := noRows(rowset.Keys(cols))
 	return func(key []byte) string {
 		row.Reset()
 		if pk.DecodeKey(row, key) != nil {

@@ -107,7 +107,7 @@ func (u *Unit) uncached(ctx context.Context) (ranges []parquet.ByteRange, bytes 
 		}
 	}
 	for _, c := range block.Tested(src.deletes()) {
-		if at := placeOf(src.Columns, c.UniqueID); at >= 0 {
+		if at := block.PlaceOf(src.Columns, c.UniqueID); at >= 0 {
 			columns = append(columns, *asStored(&src.Columns[at]))
 		}
 	}

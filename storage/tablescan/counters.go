@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"dorisgo/block"
 	"dorisgo/block/parquet"
 	"dorisgo/block/vector"
 	"dorisgo/storage"
@@ -59,7 +60,7 @@ func (c *Counters) NoteInline(rs Rowset) { c.note(rs, chunkID{column: noColumn},
 func (c *Counters) NoteColumns(rs Rowset, l parquet.Layout, columns []value.Column) {
 	for _, e := range l.Extents {
 		c.note(rs, chunkID{int32(e.Group), noColumn}, 0)
-		if slices.ContainsFunc(columns, func(col value.Column) bool { return col.UniqueID == e.UniqueID }) {
+		if block.PlaceOf(columns, e.UniqueID) >= 0 {
 			c.NoteExtent(rs, e)
 		}
 	}

@@ -76,7 +76,7 @@ func (r *Reader) dropDeleted(u *Unit) error {
 		return nil
 	}
 	tested := block.Tested(predicates)
-	have := slices.DeleteFunc(slices.Clone(u.source.Columns), func(c value.Column) bool { return placeOf(tested, c.UniqueID) < 0 })
+	have := slices.DeleteFunc(slices.Clone(u.source.Columns), func(c value.Column) bool { return block.PlaceOf(tested, c.UniqueID) < 0 })
 	b, err := u.stored(&r.file, have, r.rows)
 	if err != nil {
 		return err

@@ -61,16 +61,14 @@ func (s *Scan) layoutOf(written []value.Column, paths []string) (*layout, error)
 }
 
 func (c *column) find(written []value.Column) error {
-	if at := placeOf(written, c.wanted.UniqueID); at >= 0 {
+	if at := block.PlaceOf(written, c.wanted.UniqueID); at >= 0 {
 		c.stored = &written[at]
 		if c.wanted.Path != "" || !sameBytes(c.stored.Type, c.wanted.Type) {
 			c.as = unique.Make(conversion{typ: c.wanted.Type, path: c.wanted.Path})
 		}
 		return nil
 	}
-	row := block.New(nil)
-	row.EndRow()
-	row, err := row.Project(nil, []value.Column{*c.wanted})
+	row, err := block.Defaults([]value.Column{*c.wanted})
 	if err != nil {
 		return err
 	}
@@ -89,16 +87,6 @@ func (l *layout) defaultBytes() (n int) {
 		}
 	}
 	return n
-}
-
-// placeOf is -1 if no column has the unique id.
-func placeOf(cols []value.Column, id int32) int {
-	for i := range cols {
-		if cols[i].UniqueID == id {
-			return i
-		}
-	}
-	return -1
 }
 
 // sameBytes reports whether widening a type has left its values as they are.
@@ -131,7 +119,7 @@ func (l *layout) withPaths(paths []string, nullTested []int32) *layout {
 func (l *layout) partsOf(paths []string, c *value.Column) *parquet.Parts {
 	p := parquet.PartsOf(paths, c)
 	if p != nil && p.HasTime {
-		if at := placeOf(l.written, p.Columns[1].UniqueID); at >= 0 {
+		if at := block.PlaceOf(l.written, p.Columns[1].UniqueID); at >= 0 {
 			p.Columns[1] = l.written[at]
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"dorisgo/block"
 	"dorisgo/block/parquet"
 	"dorisgo/block/vector"
 	"dorisgo/internal/filesum"
@@ -157,10 +158,10 @@ func (s *source) inlineVector(ctx context.Context, c *value.Column) (*vector.Vec
 	if ok {
 		return found, nil
 	}
-	places := []int{placeOf(s.Columns, c.UniqueID)}
+	places := []int{block.PlaceOf(s.Columns, c.UniqueID)}
 	for _, other := range s.layout.columns {
 		if other.stored != nil && !s.folds && cache.get(s.key(vectorKind, 0, other.stored.UniqueID)) == nil {
-			places = append(places, placeOf(s.Columns, other.stored.UniqueID))
+			places = append(places, block.PlaceOf(s.Columns, other.stored.UniqueID))
 		}
 	}
 	slices.Sort(places)
