@@ -25,6 +25,9 @@ type Column struct {
 	shape *value.Shape
 }
 
+// NewColumn returns an empty column that belongs to no block.
+func NewColumn(t value.Type) *Column { return New([]value.Type{t}).Col(0) }
+
 func (c *Column) init(t value.Type) {
 	c.typ, c.shape = t, nil
 	c.width = t.Width()

@@ -10,14 +10,20 @@ import (
 	"dorisgo/value"
 )
 
+// RowNumbers is a new list of the numbers from 0 to n-1.
+func RowNumbers(n int) []int32 {
+	rows := make([]int32, n)
+	for i := range rows {
+		rows[i] = int32(i)
+	}
+	return rows
+}
+
 // SortPermutation is the order of the rows by the columns keyCols and then by
 // row number: stable, NULL before all values. Without columns it is the rows
 // as they are.
 func (b *Block) SortPermutation(keyCols []int) []int32 {
-	idx := make([]int32, b.rows)
-	for i := range idx {
-		idx[i] = int32(i)
-	}
+	idx := RowNumbers(b.rows)
 	if len(keyCols) == 0 || b.rows < 2 {
 		return idx
 	}

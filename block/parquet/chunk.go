@@ -87,8 +87,6 @@ func (c Chunk) load(d *decoder, in io.ReaderAt, from, to int64) error {
 
 func (c Chunk) end() int64 { return c.meta.start() + c.meta.Size }
 
-func (c Chunk) newColumn() *block.Column { return block.New([]value.Type{c.typ}).Col(0) }
-
 // Read fills an empty column with some rows, which are as in Reader.ReadRows.
 func (c Chunk) Read(in io.ReaderAt, dst *block.Column, rows []int32) error {
 	if c.split != nil {
@@ -112,7 +110,7 @@ func (c Chunk) Dictionary(in io.ReaderAt) (*vector.Vector, error) {
 	if m.WordsAt == 0 && m.Statistics.Nulls < m.Values {
 		return nil, nil
 	}
-	values := c.newColumn()
+	values := block.NewColumn(c.typ)
 	if m.WordsAt != 0 {
 		if err := c.readDictionary(in, values); err != nil {
 			return nil, err
@@ -167,7 +165,7 @@ func (c Chunk) Vector(in io.ReaderAt, dictionary *vector.Vector) (*vector.Vector
 		return vector.Repeat(dictionary, int(m.Values)), nil
 	}
 	if c.split != nil {
-		values := c.newColumn()
+		values := block.NewColumn(c.typ)
 		err := c.readJoined(in, values, nil)
 		return vector.Plain(values), err
 	}
@@ -189,7 +187,7 @@ func (c Chunk) Vector(in io.ReaderAt, dictionary *vector.Vector) (*vector.Vector
 			return vector.Pack(p, d.rows), nil
 		}
 	}
-	values := c.newColumn()
+	values := block.NewColumn(c.typ)
 	if err := d.values(values, encoding, nil, page, nil); err != nil {
 		return nil, err
 	}

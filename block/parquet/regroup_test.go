@@ -90,7 +90,7 @@ func points(series, ticks, fields int, tags func(series, tick int) []string) ([]
 		}
 		b.EndRow()
 	}
-	return cols, append(upTo(n + 1)[1:], 0), b
+	return cols, append(block.RowNumbers(n + 1)[1:], 0), b
 }
 
 // worstShare is the largest share of a file's rows that lies in the row groups with one value of a column.

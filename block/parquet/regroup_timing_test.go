@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+
+	"dorisgo/block"
 )
 
 // BenchmarkRegroup compares the first write of a slice's rows with their rewrite.
@@ -16,7 +18,7 @@ func BenchmarkRegroup(b *testing.B) {
 		return tags
 	})
 	load := func() (inputs []Input) {
-		for some := range slices.Chunk(upTo(rows.Rows()), 40000) {
+		for some := range slices.Chunk(block.RowNumbers(rows.Rows()), 40000) {
 			inputs = append(inputs, Input{Reader: open(b, file(b, cols, groupBytes, func(w *Writer) error { return w.WriteRows(rows, some) }), cols)})
 		}
 		return inputs

@@ -53,7 +53,7 @@ func (s *seriesSet) divide(values *block.Block, ids []int32) *tag {
 	s.tags = append(s.tags, t)
 	if len(s.first) == 1 {
 		// The values are the series.
-		s.first, t.of, t.parents = make([]int32, distinct.Rows()), upTo(distinct.Rows()), make([]int32, distinct.Rows())
+		s.first, t.of, t.parents = make([]int32, distinct.Rows()), block.RowNumbers(distinct.Rows()), make([]int32, distinct.Rows())
 		for row, series := range lookUp(s.of, places, ids) {
 			s.first[series] = int32(row)
 		}
@@ -126,17 +126,9 @@ func lookUp(dst, table, indexes []int32) []int32 {
 	return dst
 }
 
-func upTo(n int) []int32 {
-	numbers := make([]int32, n)
-	for i := range numbers {
-		numbers[i] = int32(i)
-	}
-	return numbers
-}
-
 // finish follows the last divide, and gives all tags their values in the final series.
 func (s *seriesSet) finish() {
-	origins := upTo(len(s.first))
+	origins := block.RowNumbers(len(s.first))
 	for _, t := range slices.Backward(s.tags) {
 		t.of = lookUp(nil, t.of, origins)
 		if t.parents != nil {
@@ -152,7 +144,7 @@ func (s *seriesSet) finish() {
 // arrange takes all rows in the order of their times. It returns them series by series, with the
 // series of each, and the sizes of row groups of about groupRows.
 func (s *seriesSet) arrange(byTime []int32, groupRows int) (rows, series []int32, groups []int) {
-	order := upTo(len(s.first))
+	order := block.RowNumbers(len(s.first))
 	groups = s.split(nil, order, len(byTime), groupRows)
 	rows = make([]int32, len(byTime))
 	next, at := make([]int32, len(order)), int32(0)

@@ -94,22 +94,14 @@ func shrink[T uint8 | uint16](codes []int32) []T {
 // sharedRows is more than a row group has.
 const sharedRows = 1 << 17
 
-var allRows = sync.OnceValue(func() []int32 { return count(sharedRows) })
+var allRows = sync.OnceValue(func() []int32 { return block.RowNumbers(sharedRows) })
 
 // All names the first n rows. The caller must not change the list.
 func All(n int) []int32 {
 	if n > sharedRows {
-		return count(n)
+		return block.RowNumbers(n)
 	}
 	return allRows()[:n:n]
-}
-
-func count(n int) []int32 {
-	rows := make([]int32, n)
-	for i := range rows {
-		rows[i] = int32(i)
-	}
-	return rows
 }
 
 // Len is the number of rows.

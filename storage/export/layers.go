@@ -106,7 +106,7 @@ func (j *job) fromFirstFile(ctx context.Context) (*foldedTablet, error) {
 // fromAll folds the whole tablet into one layer.
 func (j *job) fromAll(ctx context.Context) (*foldedTablet, error) {
 	rowsets := tablet.WithRows(j.Rowsets)
-	if err := j.spend(ctx, rowBytes(rowsets), foldWork); err != nil {
+	if err := j.spend(ctx, tablet.RowBytes(rowsets), foldWork); err != nil {
 		return nil, err
 	}
 	runs, err := j.RunsOf(ctx, rowsets)
@@ -143,7 +143,7 @@ func (j *job) layerOf(p *piece) (layer, error) {
 // step adds later rowsets to layers, which it leaves as they are. It returns nil if they touch
 // too many keys.
 func (j *job) step(ctx context.Context, layers []layer, rowsets []*tablet.Rowset) (*foldedTablet, error) {
-	bytes := rowBytes(rowsets)
+	bytes := tablet.RowBytes(rowsets)
 	if err := j.spend(ctx, bytes, stepWork); err != nil {
 		return nil, err
 	}

@@ -171,7 +171,7 @@ func (j *job) addInline(ctx context.Context, sources []*tablet.Rowset) error {
 	if len(sources) == 0 {
 		return nil
 	}
-	bytes, kept := rowBytes(sources), len(j.pieces)
+	bytes, kept := tablet.RowBytes(sources), len(j.pieces)
 	for ; kept > 0; kept-- {
 		last := j.pieces[kept-1]
 		if last.sources[0].Kind != rowset.Inline || last.rowBytes >= largePieceBytes || !absorbs(bytes, last.rowBytes) {
@@ -189,13 +189,6 @@ func (j *job) addInline(ctx context.Context, sources []*tablet.Rowset) error {
 	return err
 }
 
-func rowBytes(rowsets []*tablet.Rowset) (n int64) {
-	for _, rs := range rowsets {
-		n += rs.Bytes
-	}
-	return n
-}
-
 func diskBytes(rowsets []*tablet.Rowset) (n int64) {
 	for _, rs := range rowsets {
 		n += max(rs.DiskBytes(), rs.ParquetBytes())
@@ -205,7 +198,7 @@ func diskBytes(rowsets []*tablet.Rowset) (n int64) {
 
 // writePiece writes blocks, which are all rows of sources with the columns of the request.
 func (j *job) writePiece(ctx context.Context, sources []*tablet.Rowset, blocks iter.Seq2[*block.Block, error]) (_ *piece, err error) {
-	p := &piece{sources: sources, columns: j.req.Columns, rowBytes: rowBytes(sources)}
+	p := &piece{sources: sources, columns: j.req.Columns, rowBytes: tablet.RowBytes(sources)}
 	if p.file, err = j.deriveFile(ctx, diskBytes(sources), &rowfile.Spec{Columns: p.columns, Blocks: blocks, OmitPaths: true}); err != nil {
 		return nil, err
 	}

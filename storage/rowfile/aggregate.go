@@ -70,7 +70,7 @@ func aggregate(b *block.Block, order []int32, cols []value.Column, limit Limiter
 
 // unite is the column of each group's union.
 func unite(from *block.Column, groups [][]int32) (*block.Column, error) {
-	to := newColumn(from.Type())
+	to := block.NewColumn(from.Type())
 	var text []byte
 	for _, rows := range groups {
 		if len(rows) == 1 || !slices.ContainsFunc(rows, func(row int32) bool { return !from.IsNull(int(row)) }) {
@@ -120,7 +120,7 @@ func pickEach(groups [][]int32, pick func(rows []int32) int32) []int32 {
 }
 
 func gather(from *block.Column, rows []int32) *block.Column {
-	to := newColumn(from.Type())
+	to := block.NewColumn(from.Type())
 	for _, row := range rows {
 		if row == noRow {
 			to.AppendNull()
@@ -146,7 +146,7 @@ func isFloat(t value.Type) bool { return t.Kind == value.Float || t.Kind == valu
 
 // combine is the column of each group's sum, least or greatest value.
 func combine(from *block.Column, groups [][]int32, how value.Aggregation) *block.Column {
-	to := newColumn(from.Type())
+	to := block.NewColumn(from.Type())
 	var values []int
 	for _, rows := range groups {
 		values = values[:0]

@@ -140,7 +140,7 @@ func fillRanks(b *block.Block, first int, ofRun int64) {
 		if ranks.NullCount() == 0 {
 			continue
 		}
-		filled := newColumn(ranks.Type())
+		filled := block.NewColumn(ranks.Type())
 		for row := range b.Rows() {
 			switch {
 			case !ranks.IsNull(row):
@@ -154,5 +154,3 @@ func fillRanks(b *block.Block, first int, ofRun int64) {
 		*ranks = *filled
 	}
 }
-
-func newColumn(t value.Type) *block.Column { return block.New([]value.Type{t}).Col(0) }

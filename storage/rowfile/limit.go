@@ -29,7 +29,7 @@ func (limit Limiter) apply(rows *block.Block, cols []value.Column) error {
 		if limit.set == nil || c.Aggregation != value.BitmapUnion {
 			continue
 		}
-		kept := newColumn(c.Type)
+		kept := block.NewColumn(c.Type)
 		for row := range rows.Rows() {
 			if rows.Col(i).IsNull(row) {
 				kept.AppendNull()

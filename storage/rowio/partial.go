@@ -112,7 +112,7 @@ func projectPartial(rows *block.Block, have, want []value.Column) (*block.Block,
 	for i := range want {
 		from[i] = block.PlaceOf(have, want[i].UniqueID)
 	}
-	given := block.New([]value.Type{rowset.GivenColumn.Type}).Col(0)
+	given := block.NewColumn(rowset.GivenColumn.Type)
 	for row := range rows.Rows() {
 		for i, at := range from {
 			letters[i] = rowset.Omitted

@@ -15,7 +15,7 @@ type valueSet struct {
 }
 
 func newValueSet(t value.Type) valueSet {
-	return valueSet{block.New([]value.Type{t}).Col(0), map[string]bool{}}
+	return valueSet{block.NewColumn(t), map[string]bool{}}
 }
 
 func (s valueSet) add(c *block.Column) {
@@ -36,7 +36,7 @@ func (u *Unit) distinct(f *file, c *column) (*vector.Vector, error) {
 		if err != nil {
 			return nil, 0, err
 		}
-		all, set := block.New([]value.Type{c.wanted.Type}).Col(0), newValueSet(c.wanted.Type)
+		all, set := block.NewColumn(c.wanted.Type), newValueSet(c.wanted.Type)
 		v.Gather(all, vector.All(u.Rows))
 		set.add(all)
 		return measured(vector.Plain(set.values), nil)

@@ -49,7 +49,7 @@ func (u *Unit) shapes(f *file, dst *block.Column, c *column, rows []int32) error
 	if err != nil {
 		return err
 	}
-	shapes := block.New([]value.Type{c.wanted.Type}).Col(0)
+	shapes := block.NewColumn(c.wanted.Type)
 	if dictionary == nil || dictionary.Len() > len(rows) {
 		err := u.gather(f, shapes, stored, rows)
 		if err == nil {

@@ -141,7 +141,7 @@ func (u *Unit) vector(f *file, c *column) (v *vector.Vector, err error) {
 
 func (u *Unit) load(f *file, c *column) (*vector.Vector, error) {
 	if c.converted() || c.parts != nil {
-		values := block.New([]value.Type{c.wanted.Type}).Col(0)
+		values := block.NewColumn(c.wanted.Type)
 		if err := u.gather(f, values, c, vector.All(u.Rows)); err != nil {
 			return nil, err
 		}

@@ -26,11 +26,16 @@ type Sizes struct{ Above, Through int64 }
 
 // Has reports whether the rowsets together are of one of the sizes.
 func (s Sizes) Has(rowsets []*Rowset) bool {
-	var bytes int64
-	for _, rs := range rowsets {
-		bytes += rs.Bytes
-	}
+	bytes := RowBytes(rowsets)
 	return (s.Above == 0 || bytes > s.Above) && (s.Through == 0 || bytes <= s.Through)
+}
+
+// RowBytes is the size of the rowsets' rows in the block codec.
+func RowBytes(rowsets []*Rowset) (n int64) {
+	for _, rs := range rowsets {
+		n += rs.Bytes
+	}
+	return n
 }
 
 // Crowd is the number of files beyond which a tablet is merged more eagerly.
