@@ -35,12 +35,12 @@ func DecodeAppend(b *Block, src []byte) (rest []byte, err error) {
 	values := false
 	for i := range b.cols {
 		c := &b.cols[i]
-		flag, nulls := firstByte(rest), c.nulls
+		encoded, nulls := rest, c.nulls
 		rest, err = c.decodeAppend(rest, rows)
 		if err == nil && c.nulls-nulls == rows {
 			last := i == len(b.cols)-1
-			if bitmap := flag == flagValidity; bitmap != (last && !values) {
-				err = corrupt("flag byte %d for nothing but NULLs", flag)
+			if bitmap := encoded[0] == flagValidity; bitmap != (last && !values) {
+				err = corrupt("flag byte %d for nothing but NULLs", encoded[0])
 			}
 		} else {
 			values = true
@@ -52,13 +52,6 @@ func DecodeAppend(b *Block, src []byte) (rest []byte, err error) {
 	}
 	b.rows += rows
 	return rest, nil
-}
-
-func firstByte(b []byte) byte {
-	if len(b) == 0 {
-		return 0
-	}
-	return b[0]
 }
 
 // decodeAppend appends rows values and returns the bytes after them. On error

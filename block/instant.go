@@ -14,10 +14,7 @@ func (c *Column) appendInstant(b []byte, o *ConvertOptions) error {
 	if err != nil && o.Lossy {
 		v, err = clock.Parse(b, c.typ.Scale)
 	}
-	if err == nil {
-		c.AppendInt64(v)
-	}
-	return err
+	return c.appendParsedInt64(v, err)
 }
 
 func (c *Column) instants(dst []byte, cs *Cells, at []Cell, n int, o *ConvertOptions) int {

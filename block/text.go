@@ -113,11 +113,7 @@ func (c *Column) appendShort(b []byte) (ok bool) {
 func (c *Column) appendParsed(b []byte, o *ConvertOptions) error {
 	switch k := c.typ.Kind; k {
 	case value.TinyInt, value.SmallInt, value.Int, value.BigInt:
-		v, err := value.ParseInteger(b, k)
-		if err != nil {
-			return err
-		}
-		c.AppendInt64(v)
+		return c.appendParsedInt64(value.ParseInteger(b, k))
 	case value.VarChar, value.Char:
 		return c.appendString(b, int(c.typ.Length))
 	case value.String:
@@ -135,11 +131,7 @@ func (c *Column) appendParsed(b []byte, o *ConvertOptions) error {
 		}
 		c.AppendBool(v)
 	case value.LargeInt:
-		v, err := value.ParseInt128(b)
-		if err != nil {
-			return err
-		}
-		c.AppendInt128(v)
+		return c.appendParsedInt128(value.ParseInt128(b))
 	case value.Float, value.Double:
 		v, err := value.ParseFloat(b, k)
 		if err != nil {
@@ -147,38 +139,37 @@ func (c *Column) appendParsed(b []byte, o *ConvertOptions) error {
 		}
 		c.AppendFloat64(v)
 	case value.Decimal:
-		v, err := value.ParseDecimal(b, c.typ.Precision, c.typ.Scale)
-		if err != nil {
-			return err
-		}
-		c.AppendInt128(v)
+		return c.appendParsedInt128(value.ParseDecimal(b, c.typ.Precision, c.typ.Scale))
 	case value.Date:
 		v, err := value.ParseDateIn(b, o.Loc)
-		if err != nil {
-			return err
-		}
-		c.AppendInt64(int64(v))
+		return c.appendParsedInt64(int64(v), err)
 	case value.DateTime:
 		if c.typ.Precision != 0 {
 			return c.appendInstant(b, o)
 		}
-		v, err := value.ParseDateTime(b, c.typ.Scale, o.Loc)
-		if err != nil {
-			return err
-		}
-		c.AppendInt64(v)
+		return c.appendParsedInt64(value.ParseDateTime(b, c.typ.Scale, o.Loc))
 	case value.Time:
-		v, err := value.ParseTime(b, c.typ.Scale)
-		if err != nil {
-			return err
-		}
-		c.AppendInt64(v)
+		return c.appendParsedInt64(value.ParseTime(b, c.typ.Scale))
 	case value.Array, value.Map, value.Struct:
 		return c.appendMade(c.nestedShape().Append(c.data, b, o.nested()))
 	default:
 		return value.NewConvError(value.Malformed, c.typ, b)
 	}
 	return nil
+}
+
+func (c *Column) appendParsedInt64(v int64, err error) error {
+	if err == nil {
+		c.AppendInt64(v)
+	}
+	return err
+}
+
+func (c *Column) appendParsedInt128(v value.Int128, err error) error {
+	if err == nil {
+		c.AppendInt128(v)
+	}
+	return err
 }
 
 func (o *ConvertOptions) stringLimit() int {
