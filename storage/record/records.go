@@ -162,12 +162,7 @@ func (r Entry) Encode() []byte {
 func DecodeEntry(b []byte) (r Entry, err error) {
 	in, version := versioned(b, rankedEntryVersion)
 	r.TxnID = in.Int64()
-	n := in.Uvarint()
-	if n > uint64(in.Len())/17 {
-		in.Fail(bin.ErrShort)
-		n = 0
-	}
-	for range n {
+	for n := in.Uvarint(); n > 0 && in.Err() == nil; n-- {
 		t := Rowset{TabletID: in.Int64()}
 		copy(t.RowsetID[:], in.Bytes(len(rowset.ID{})))
 		r.Rowsets = append(r.Rowsets, t)
@@ -202,12 +197,7 @@ func (r Lost) Encode() []byte {
 func DecodeLost(b []byte) (r Lost, err error) {
 	in := reader(b)
 	r.AtMs = in.Int64()
-	n := in.Uvarint()
-	if n > uint64(in.Len())/2 {
-		in.Fail(bin.ErrShort)
-		n = 0
-	}
-	for range n {
+	for n := in.Uvarint(); n > 0 && in.Err() == nil; n-- {
 		r.Partitions = append(r.Partitions, Published{PartitionID: in.Int64(), Version: in.Int64()})
 	}
 	return r, wrapRecord("lost root", in.Done())
