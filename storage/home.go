@@ -24,9 +24,6 @@ func newHome(r *disk.Root, base int64) *home {
 	return h
 }
 
-// reached raises the durable version.
-func (h *home) reached(version int64) { raise(&h.durable, version) }
-
 // has reports whether there is an entry of a version.
 func (h *home) has(version int64) bool {
 	return h != nil && h.Floor < version && version <= h.through
@@ -59,6 +56,6 @@ func (h *home) raiseFloor(b *record.Batch, partitionID, floor int64) {
 func (h *home) skipTo(b *record.Batch, version int64) {
 	b.Then(func() {
 		h.through = version
-		h.reached(version)
+		raise(&h.durable, version)
 	})
 }

@@ -117,8 +117,6 @@ type Options struct {
 	// MaxVersions is max_tablet_version_num: how many rowsets a tablet may have
 	// before writes to it are refused; default 2000.
 	MaxVersions int
-	// SyncInterval is how long a publish may wait for its fsync; default 200 ms.
-	SyncInterval time.Duration
 	// StaleSweep is how long replaced rowsets stay readable; default 300 s, negative
 	// for not at all.
 	StaleSweep time.Duration
@@ -184,7 +182,6 @@ func (o Options) withDefaults() (Options, error) {
 	o.CompactMinFiles = cmp.Or(o.CompactMinFiles, 8)
 	o.MaxVersions = cmp.Or(o.MaxVersions, 2000)
 	o.Objects = cmp.Or(o.Objects, new(cold.Client))
-	o.SyncInterval = cmp.Or(o.SyncInterval, 200*time.Millisecond)
 	o.StaleSweep = cmp.Or(o.StaleSweep, 300*time.Second)
 	o.TrashExpire = cmp.Or(o.TrashExpire, 3*24*time.Hour)
 	o.ScrubInterval = cmp.Or(o.ScrubInterval, 7*24*time.Hour)

@@ -96,7 +96,8 @@ func (e *Engine) partitionsSorted() []*partition {
 func (e *Engine) Visible(versions map[int64]int64) {
 	grown := map[int64]bool{}
 	for id, v := range versions {
-		if e.partition(id).sawVisible(v) {
+		raised := raise(&e.partition(id).visible, v)
+		if raised {
 			grown[id] = true
 		}
 	}
@@ -109,9 +110,6 @@ func (e *Engine) Visible(versions map[int64]int64) {
 		}
 	}
 }
-
-// sawVisible raises the visible version, and reports whether it was lower.
-func (p *partition) sawVisible(version int64) bool { return raise(&p.visible, version) }
 
 // raise sets a number that only grows, and reports whether it did.
 func raise(n *atomic.Int64, to int64) bool {

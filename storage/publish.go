@@ -78,7 +78,7 @@ func (e *Engine) Publish(ctx context.Context, order Publish) ([]Hole, error) {
 	if part.dropped {
 		return nil, replica.DroppedError("partition", p.PartitionID)
 	}
-	part.sawVisible(p.Visible)
+	raise(&part.visible, p.Visible)
 	steps, known, err := p.plan()
 	if err == nil && (len(steps) > 0 || known) {
 		err = p.apply(steps, u)
@@ -259,7 +259,7 @@ func (p *publisher) applyOn(s *publishStep, tx *txn, u upserts) error {
 	}
 	h.through = version
 	p.part.homes[s.root.Index] = h
-	s.root.AfterDurable(func() { h.reached(version) })
+	s.root.AfterDurable(func() { raise(&h.durable, version) })
 	return nil
 }
 

@@ -10,10 +10,14 @@ import (
 
 const shortestRest, longestRest = 10 * time.Millisecond, time.Minute
 
-// restAfter paces work that can wait: it sleeps three times as long as a step took. Thousands of
+// rests paces work that can wait: the function sleeps three times as long as the last step took. Thousands of
 // tablets may fall quiet at once, as after a backfill or a start.
-func restAfter(ctx context.Context, start time.Time) {
-	retry.Sleep(ctx, min(max(3*time.Since(start), shortestRest), longestRest))
+func rests(ctx context.Context) func() {
+	start := time.Now()
+	return func() {
+		retry.Sleep(ctx, min(max(3*time.Since(start), shortestRest), longestRest))
+		start = time.Now()
+	}
 }
 
 // runQuiet flushes and merges the tablets that the sweep has found quiet.
@@ -29,8 +33,8 @@ func (e *Engine) runQuiet(ctx context.Context) error {
 }
 
 func (e *Engine) settle(ctx context.Context, t *replica.Replica) {
+	rest := rests(ctx)
 	for ctx.Err() == nil {
-		start := time.Now()
 		did, err := t.Settle(ctx)
 		if !did && err == nil {
 			return
@@ -38,6 +42,6 @@ func (e *Engine) settle(ctx context.Context, t *replica.Replica) {
 		if err != nil && ctx.Err() == nil {
 			e.opts.Logger.Warn("cannot flush or merge a quiet tablet, will retry", "tablet_id", t.TabletID, "err", err)
 		}
-		restAfter(ctx, start)
+		rest()
 	}
 }

@@ -66,15 +66,6 @@ func (r *reclaimer) purge(ctx context.Context) error {
 	return err
 }
 
-// rests returns what rests after each step of some work.
-func rests(ctx context.Context) func() {
-	start := time.Now()
-	return func() {
-		restAfter(ctx, start)
-		start = time.Now()
-	}
-}
-
 func (r *reclaimer) rowBytes() (n int64) {
 	for _, t := range r.tablets.sorted() {
 		if t.Root == r.root {

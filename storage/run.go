@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -51,15 +52,16 @@ func (e *Engine) Run(ctx context.Context) error {
 	return g.Wait()
 }
 
-// runSync syncs a root's publishes SyncInterval after the first of them.
+// runSync syncs a root's publishes syncInterval after the first of them.
 func (e *Engine) runSync(ctx context.Context, r *disk.Root) error {
+	const syncInterval = 200 * time.Millisecond
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-r.SyncWanted():
 		}
-		if !retry.Sleep(ctx, e.opts.SyncInterval) {
+		if !retry.Sleep(ctx, syncInterval) {
 			return nil
 		}
 		if r.Sync() != nil {

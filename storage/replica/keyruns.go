@@ -146,10 +146,7 @@ func (f runFiles) Create() (id rowset.ID, file vfs.File, err error) {
 		return id, nil, err
 	}
 	file, err = f.t.Root.FS.Create(f.path(id), vfs.WriteCategoryUnspecified)
-	if err != nil {
-		return id, nil, err
-	}
-	return id, file, nil
+	return id, file, err
 }
 
 // SyncDir implements keyrun.Disk.
