@@ -77,6 +77,18 @@ func (s *Live) Inline(ctx context.Context) iter.Seq2[InlineRowset, error] {
 	})
 }
 
+// InlineColumns is block.DecodeColumns for an inline rowset. The dead rows are included.
+func (s *Live) InlineColumns(ctx context.Context, rs *tablet.Rowset, wanted []int) (cols []*block.Block, err error) {
+	err = s.eachInline(ctx, []*tablet.Rowset{rs}, func(_ *tablet.Rowset, data []byte) (err error) {
+		cols, err = block.DecodeColumns(data, rs.Columns, wanted)
+		if err != nil {
+			return damaged(rs, "unreadable: "+err.Error())
+		}
+		return nil
+	})
+	return cols, s.noted(err)
+}
+
 func (s *Live) decodeLive(rs *tablet.Rowset, data []byte) (*block.Block, error) {
 	b, err := s.decodeUndeleted(rs, data)
 	if err != nil {

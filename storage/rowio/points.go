@@ -8,6 +8,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/storage/record"
+	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowset"
 	"dorisgo/storage/tablet"
 	"dorisgo/value"
@@ -318,7 +319,7 @@ func (m *pointMerge) writeRows(ctx context.Context, out *tablet.Rowset, rows *bl
 	if err := m.Store.Root.CheckSpace(out.Bytes, true); err != nil {
 		return err
 	}
-	return m.stageFile(ctx, out, func(yield func(*block.Block, error) bool) { yield(rows, nil) })
+	return m.stageFile(ctx, out, rowfile.One(rows, nil))
 }
 
 // predicateOf matches some points.

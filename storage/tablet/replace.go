@@ -89,28 +89,26 @@ func (g *Graph) Replace(inputs []*Rowset, out *Rowset, nowMs int64) {
 // and that no reader holds, and returns them.
 func (g *Graph) Sweep(cutoffMs int64) []*Rowset {
 	var gone []*Rowset
+	kept := func(rs *Rowset) bool { return rs.refs > 0 || rs.ReplacedAtMs > cutoffMs || rs.inputs != nil }
 	// An output's inputs are older than the output, so one pass in order of
 	// replacement resolves chains.
 	g.outputs = slices.DeleteFunc(g.outputs, func(out *Rowset) bool {
-		for _, in := range out.inputs {
-			if in.refs > 0 || in.ReplacedAtMs > cutoffMs || in.inputs != nil {
-				return false
-			}
-		}
-		for _, in := range out.inputs {
-			delete(g.byID, in.ID)
+		if slices.ContainsFunc(out.inputs, kept) {
+			return false
 		}
 		gone = append(gone, out.inputs...)
 		out.inputs = nil
 		return true
 	})
 	g.retired = slices.DeleteFunc(g.retired, func(rs *Rowset) bool {
-		if rs.refs > 0 || rs.ReplacedAtMs > cutoffMs || rs.inputs != nil {
+		if kept(rs) {
 			return false
 		}
-		delete(g.byID, rs.ID)
 		gone = append(gone, rs)
 		return true
 	})
+	for _, rs := range gone {
+		delete(g.byID, rs.ID)
+	}
 	return gone
 }
