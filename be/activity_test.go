@@ -26,7 +26,7 @@ func TestEveryLoadOfAFrontendCountsOnce(t *testing.T) {
 	}
 	query := func(ctx context.Context, f *frontend, n *Node, item *bepb.LoadItem) error {
 		job := &bepb.InsertJob{Query: &bepb.QueryRequest{}, Zone: "UTC", Load: item}
-		return write.NewInserter(n.loads, rowByRow(theTable(f), rows, nil), 1<<20).Serve(&scriptedInsert{ctx: ctx, requests: []*bepb.InsertRequest{{Job: job}, {Commit: true}}})
+		return write.NewInserter(n.loads, rowByRow(theTable(f), rows, nil), 1<<20).Insert(&scriptedInsert{ctx: ctx, requests: []*bepb.InsertRequest{{Job: job}, {Commit: true}}})
 	}
 	lease := &bepb.Turn{TxnId: 99, Attempt: 1}
 	for _, tc := range []struct {

@@ -63,13 +63,13 @@ func (n *Node) serveSmallDirect(ctx context.Context, r *bepb.DirectWriteRequest)
 	return n.WriteDirect(ctx, r.Head, bytes.NewReader(r.Data))
 }
 
-// serveDirect runs a direct write that a frontend passes on as a stream.
-func (n *Node) serveDirect(stream bepb.Backend_DirectWriteServer) error {
+// DirectWrite runs a direct write that a frontend passes on as a stream.
+func (s *rpcServer) DirectWrite(stream bepb.Backend_DirectWriteServer) error {
 	first, err := stream.Recv()
 	if err != nil {
 		return doriserr.FromStatus(err)
 	}
-	reply, err := n.WriteDirect(stream.Context(), first.Head, &streamload.RelayedBody{Data: first.Data, End: first.End, Next: func() ([]byte, bool, error) {
+	reply, err := s.n.WriteDirect(stream.Context(), first.Head, &streamload.RelayedBody{Data: first.Data, End: first.End, Next: func() ([]byte, bool, error) {
 		chunk, err := stream.Recv()
 		return chunk.GetData(), chunk.GetEnd(), err
 	}})

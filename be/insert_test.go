@@ -62,7 +62,7 @@ func TestInsertCommitsOnlyOnOrder(t *testing.T) {
 				job := &bepb.InsertJob{Query: &bepb.QueryRequest{}, Zone: "UTC", Load: &bepb.LoadItem{
 					RequestId: []byte("0123456789abcdef"), TableId: table.ID, SchemaVersion: table.SchemaVersion, Label: "l", TimeoutMs: 60_000,
 				}}
-				err := in.Serve(&scriptedInsert{ctx: t.Context(), requests: append([]*bepb.InsertRequest{{Job: job}}, tc.order...)})
+				err := in.Insert(&scriptedInsert{ctx: t.Context(), requests: append([]*bepb.InsertRequest{{Job: job}}, tc.order...)})
 				if (err == nil) != (tc.state == txn.Visible) {
 					t.Errorf("error %v", err)
 				}

@@ -540,18 +540,20 @@ func (n *Node) serve() error {
 	x.Spool = exec.Spool{Dir: n.cfg.Duck.TempDir, Files: n.resultFiles}
 	x.Summaries = &summary.Store{Engine: n.Engine, Duck: n.queries, Logger: n.log, Catalog: n.Catalog, Eager: cfg.EagerSummaries}
 	n.Metrics.Summaries = x.Summaries.Stats
-	server := &berpc.Server{
-		Engine: n.Engine, Logger: n.log, WALs: n.WALs, Loads: n.loads, History: n.History, Fetch: peers.Fetch, Files: n.files,
-		GroupCommit: n.Groups, Catalog: n.Catalog, RemoveGone: n.removeGone, Index: n.buildIndex, PurgeDisks: n.purge, Resource: n.useResource, Pins: n.Pins, Kafka: n.kafka,
-		Exec: n.executor, Uploads: share.NewQueue(backup.AllUploads), PublishHelpers: runtime.GOMAXPROCS(0), Stopping: n.stopping, Vitals: n.vitals.Load, Stuck: n.stuck,
+	server := &rpcServer{
+		Server: &berpc.Server{
+			Engine: n.Engine, Logger: n.log, WALs: n.WALs, Loads: n.loads, History: n.History, Fetch: peers.Fetch, Files: n.files,
+			GroupCommit: n.Groups, Catalog: n.Catalog, RemoveGone: n.removeGone,
+			Exec: n.executor, Uploads: share.NewQueue(backup.AllUploads), PublishHelpers: runtime.GOMAXPROCS(0), Stopping: n.stopping, Vitals: n.vitals.Load, Stuck: n.stuck,
+		},
+		Inserter: write.NewInserter(n.loads, n.executor.Query, int(cfg.BlockBytes/2)),
+		Relay:    streamload.Relay{Writer: n.Writer, Running: &n.inflight, Pipeline: n.Pipeline, AppendAnswer: behttp.AppendAnswer},
+		n:        n, copier: write.NewCopier(n.Writer, &n.inflight, n.Engine),
 	}
 	server.FenceBefore(n.identity.MetaEpoch, n.term)
-	server.ServeInsert = write.NewInserter(n.loads, n.executor.Query, int(cfg.BlockBytes/2)).Serve
-	server.ServeLoadData = streamload.Relay{Writer: n.Writer, Running: &n.inflight, Pipeline: n.Pipeline, AppendAnswer: behttp.AppendAnswer}.Serve
-	server.ServeDirect = n.serveDirect
-	server.Copy = write.NewCopier(n.Writer, &n.inflight, n.Engine).CopyTablet
 	n.s3 = n.offerObjects(n.Pins)
-	server.Register(n.rpc)
+	bepb.RegisterBackendServer(n.rpc, server)
+	server.HandleCalls(n.rpc)
 	if cfg.HTTP != nil {
 		n.acceptHTTP(&httpport.Port{Listener: n.rpc.ListenRelayed(cfg.RPC), Relayed: true})
 	}

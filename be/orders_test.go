@@ -19,7 +19,7 @@ func TestOrdersOfADeposedLeader(t *testing.T) {
 	self := peer.NewSelf("")
 	self.Become(identity{UUID: "be", ClusterID: "c", MetaEpoch: 1}.who)
 	srv := peer.NewServer(self)
-	new(berpc.Server).Register(srv)
+	new(berpc.Server).HandleCalls(srv)
 	go srv.Serve(l)
 	defer srv.Stop()
 	pool := peer.NewPool(self, pipes)

@@ -70,9 +70,12 @@ func (b *buckets) close() {
 	}
 }
 
-// useResource serves UseResource.
-func (n *Node) useResource(ctx context.Context, r *bepb.ResourceRequest) (*bepb.ResourceReply, error) {
-	b, err := n.openBucket(r.Resource.GetProperties())
+// UseResource implements bepb.BackendServer.
+func (s *rpcServer) UseResource(ctx context.Context, r *bepb.ResourceRequest) (*bepb.ResourceReply, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(s.Stopping, cancel)()
+	b, err := s.n.openBucket(r.Resource.GetProperties())
 	if err != nil {
 		return nil, err
 	}
@@ -92,8 +95,8 @@ func (n *Node) useResource(ctx context.Context, r *bepb.ResourceRequest) (*bepb.
 		reply.HasUnused, err = b.HasUnused(ctx, r.PartitionId, r.Census.GetLive())
 		return reply, err
 	case bepb.ResourceRequest_ERASE:
-		if slices.Contains(n.Engine.LivePartitions(), r.PartitionId) {
-			return nil, doriserr.New(doriserr.Blocked, "backend %d still has partition %d", n.ID, r.PartitionId)
+		if slices.Contains(s.Engine.LivePartitions(), r.PartitionId) {
+			return nil, doriserr.New(doriserr.Blocked, "backend %d still has partition %d", s.n.ID, r.PartitionId)
 		}
 		folder := b.FolderOf(r.PartitionId)
 		names, err := filestore.List(ctx, b.Store, folder)

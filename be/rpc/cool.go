@@ -49,11 +49,3 @@ func (s *Server) adopt(ctx context.Context, r *bepb.CoolTabletRequest, replica s
 	_, err = s.fill(ctx, target, r.SourceId, &bepb.FetchTabletRequest{PartitionId: r.PartitionId, TabletId: r.TabletId, Version: r.Version})
 	return errors.Join(err, target.Close())
 }
-
-// UseResource implements bepb.BackendServer.
-func (s *Server) UseResource(ctx context.Context, r *bepb.ResourceRequest) (*bepb.ResourceReply, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(s.Stopping, cancel)()
-	return s.Resource(ctx, r)
-}

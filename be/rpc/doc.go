@@ -4,5 +4,5 @@
 // and arrives at the Server of each replica's BE.
 //
 // Start with server.go for what a BE can be asked, clone.go for the repair of
-// replicas.
+// replicas. The calls that need other parts of the node are in be/server.go.
 package rpc

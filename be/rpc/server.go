@@ -11,8 +11,6 @@ import (
 
 	"dorisgo/be/catalog"
 	"dorisgo/be/ingest"
-	"dorisgo/be/kafka"
-	"dorisgo/be/pins"
 	"dorisgo/be/write"
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit"
@@ -42,33 +40,19 @@ type Files interface {
 	OpenRepository(uri string, properties map[string]string) (store filestore.Store, folder string, err error)
 }
 
-// Server implements bepb.BackendServer.
+// Server implements bepb.BackendServer, except for the calls that package be adds.
 type Server struct {
 	bepb.UnimplementedBackendServer
 	Engine      *storage.Engine
 	Exec        Executor
-	Pins        *pins.Registry
-	Kafka       *kafka.Service
 	Catalog     *catalog.Catalog
 	WALs        *wal.Manager
 	GroupCommit *groupcommit.Manager
 	Loads       *write.Service
 	History     *ingest.History
-	// ServeInsert, ServeLoadData and ServeDirect run the loads that FEs stream.
-	ServeInsert   func(bepb.Backend_InsertServer) error
-	ServeLoadData func(bepb.Backend_LoadDataServer) error
-	ServeDirect   func(bepb.Backend_DirectWriteServer) error
-	Files         Files
+	Files       Files
 	// Uploads has the slots of the tablets that backups save.
 	Uploads *share.Queue
-	// Copy runs CopyTablet.
-	Copy func(context.Context, *bepb.CopyTabletRequest) error
-	// Index runs BuildIndex.
-	Index func(context.Context, *bepb.BuildIndexRequest) error
-	// PurgeDisks runs Purge.
-	PurgeDisks func(context.Context, *bepb.PurgeRequest) (keepsDeletes bool, _ error)
-	// Resource runs UseResource.
-	Resource func(context.Context, *bepb.ResourceRequest) (*bepb.ResourceReply, error)
 	// Stopping ends the calls that wait for S3, or else a graceful stop would wait for them.
 	Stopping context.Context
 	// Stuck reports whether writes would only pile up behind a disk that hangs. It may be nil.
@@ -110,25 +94,8 @@ func (s *Server) FenceBefore(metaEpoch, term uint64) {
 	s.fence.metaEpoch, s.fence.term = metaEpoch, term
 }
 
-// CopyTablet implements bepb.BackendServer. The log, not the term, decides whether a copy counts.
-func (s *Server) CopyTablet(ctx context.Context, r *bepb.CopyTabletRequest) (*bepb.CopyTabletReply, error) {
-	return &bepb.CopyTabletReply{}, s.Copy(ctx, r)
-}
-
-// BuildIndex implements bepb.BackendServer. It changes no row, so any leader may ask.
-func (s *Server) BuildIndex(ctx context.Context, r *bepb.BuildIndexRequest) (*bepb.BuildIndexReply, error) {
-	return &bepb.BuildIndexReply{}, s.Index(ctx, r)
-}
-
-// Purge implements bepb.BackendServer. It changes no row, so any frontend may ask.
-func (s *Server) Purge(ctx context.Context, r *bepb.PurgeRequest) (*bepb.PurgeReply, error) {
-	keeps, err := s.PurgeDisks(ctx, r)
-	return &bepb.PurgeReply{KeepsDeletes: keeps}, err
-}
-
-// Register makes a server offer what s does.
-func (s *Server) Register(srv *peer.Server) {
-	bepb.RegisterBackendServer(srv, s)
+// HandleCalls makes a server offer those of the calls of s that do not come by gRPC.
+func (s *Server) HandleCalls(srv *peer.Server) {
 	peer.HandleCalls(srv, peer.BackendPingService, s.Status)
 	peer.HandleCalls(srv, writeService, s.store)
 	peer.HandleCalls(srv, peer.LookupService, func(ctx context.Context, r *bepb.LookupRequest) (*bepb.LookupReply, error) {
@@ -264,21 +231,6 @@ func (s *Server) Seal(_ context.Context, r *bepb.SealRequest) (*bepb.SealReply, 
 		s.GroupCommit.SealThrough(r.TableId, r.Through)
 	}
 	return &bepb.SealReply{}, nil
-}
-
-// Insert implements bepb.BackendServer.
-func (s *Server) Insert(stream bepb.Backend_InsertServer) error {
-	return s.ServeInsert(stream)
-}
-
-// LoadData implements bepb.BackendServer.
-func (s *Server) LoadData(stream bepb.Backend_LoadDataServer) error {
-	return s.ServeLoadData(stream)
-}
-
-// DirectWrite implements bepb.BackendServer.
-func (s *Server) DirectWrite(stream bepb.Backend_DirectWriteServer) error {
-	return s.ServeDirect(stream)
 }
 
 // recordsAtOnce is how many records go in one message.

@@ -26,8 +26,8 @@ type Relay struct {
 	AppendAnswer func([]byte, *ingest.Result) []byte
 }
 
-// Serve runs one load. It asks for the file at the first Read, so that a refused load costs no upload.
-func (r Relay) Serve(stream bepb.Backend_LoadDataServer) error {
+// LoadData runs one load. It asks for the file at the first Read, so that a refused load costs no upload.
+func (r Relay) LoadData(stream bepb.Backend_LoadDataServer) error {
 	if entered := r.Running.Enter(); !entered {
 		return doriserr.New(doriserr.NotAdmitted, "backend %d is starting or stopping", r.Writer.BackendID)
 	}

@@ -43,8 +43,8 @@ func NewInserter(s *Service, query QueryFunc, blockBytes int) *Inserter {
 	return &Inserter{s: s, query: query, blockBytes: min(blockBytes, insertBlockBytes), slots: share.NewQueue(insertsAtOnce)}
 }
 
-// Serve runs one statement as one transaction, and commits only when the frontend orders the commit.
-func (in *Inserter) Serve(stream bepb.Backend_InsertServer) (err error) {
+// Insert runs one statement as one transaction, and commits only when the frontend orders the commit.
+func (in *Inserter) Insert(stream bepb.Backend_InsertServer) (err error) {
 	w := in.s.w
 	if entered := in.s.inflight.Enter(); !entered {
 		return doriserr.New(doriserr.Stopping, "backend %d is stopping", w.BackendID)

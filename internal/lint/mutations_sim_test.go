@@ -27,7 +27,7 @@ func init() {
 		return 0`, `case p.Kept:
 		return bytes`},
 		{"nor what an overwrite has added", "meta/overwrite.go", `s.refill(t, &p, old.Exemption.Counted)`, ``},
-		{"no live cold object is deleted", "be/resources.go", `folder := b.FolderOf(r.PartitionId)`, `for _, id := range n.Engine.LivePartitions() {
+		{"no live cold object is deleted", "be/resources.go", `folder := b.FolderOf(r.PartitionId)`, `for _, id := range s.Engine.LivePartitions() {
 			if live, _ := filestore.List(ctx, b.Store, b.FolderOf(id)); len(live) > 0 {
 				r.PartitionId = id
 			}
