@@ -18,7 +18,8 @@ import (
 	"dorisgo/storage/tablescan"
 )
 
-// startPeriodicTasks starts what runs until the node stops.
+// startPeriodicTasks starts what runs until the node stops. The catalog must have arrived,
+// or every replica and summary would look like a leftover.
 func (n *Node) startPeriodicTasks() {
 	n.orphans.readNames()
 	reported, reports := map[int64]int64{}, &replicaReports{term: n.term, tablets: map[int64]reportedReplica{}}
@@ -50,12 +51,9 @@ func (n *Node) startPeriodicTasks() {
 		return nil
 	})
 	n.wg.Go(func() { n.Pins.Run(n.ctx) })
-	n.wg.Go(func() {
-		// Without the catalog, every summary would look like a leftover.
-		if n.queries != nil && n.Catalog.Wait(n.ctx, 0) == nil {
-			n.executor.Summaries.Run(n.ctx)
-		}
-	})
+	if n.queries != nil {
+		n.wg.Go(func() { n.executor.Summaries.Run(n.ctx) })
+	}
 }
 
 // derivedEvery is how often the files that were made for Iceberg's readers are looked through.

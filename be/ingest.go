@@ -91,7 +91,7 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 // Handler is the node's HTTP interface. o has what comes from the configuration.
 func (n *Node) Handler(o behttp.Options) http.Handler {
 	o.Pipeline, o.ErrorLogs, o.Accounts, o.FinishTwoPhase = n.Pipeline, n.History.ErrorLogs, n.Resolver, n.Sink.FinishTwoPhase
-	o.IsBackend, o.Orphans, o.Health, o.Logger = n.Catalog.Serves, &n.orphans, n.Health, n.log
+	o.IsBackend, o.Orphans, o.Stopping, o.Logger = n.Catalog.Serves, &n.orphans, n.inflight.Closed, n.log
 	o.Metrics, o.NamelessMetrics = n.Metrics.Handler(), n.Metrics.NamelessHandler()
 	o.Host, o.S3, o.Direct, o.Audit = n.cfg.Host, n.s3, n.direct(), n.audit
 	o.DialBackend = forward.Dialer(n.cfg.Pool, n.Catalog.Backends)

@@ -525,7 +525,7 @@ func (n *Node) serve() error {
 	if n.Groups, err = groupcommit.New(g); err != nil {
 		return err
 	}
-	n.Metrics.Watch(n.Groups)
+	n.Metrics.Groups = n.Groups
 	if err := n.openIngest(peers); err != nil {
 		return err
 	}

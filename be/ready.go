@@ -22,18 +22,10 @@ type catchUp struct {
 	done atomic.Bool
 }
 
-// Health says whether the node takes loads, and whether it is stopping.
-func (n *Node) Health() (ready, stopping bool) {
-	_, loaded := n.Catalog.Index()
-	return loaded, n.inflight.Closed()
-}
-
 // ready is nil if clients should come here.
 func (n *Node) ready() error {
-	if loaded, stopping := n.Health(); stopping {
+	if n.inflight.Closed() {
 		return errors.New("this backend is stopping")
-	} else if !loaded {
-		return errors.New("this backend has no catalog")
 	}
 	if at := n.answered.Load(); at != nil && time.Since(*at) >= n.cfg.Heartbeat+unreadyAfter {
 		return fmt.Errorf("the leader has answered no heartbeat of this backend for %s", time.Since(*at).Truncate(time.Second))

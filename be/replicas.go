@@ -142,9 +142,6 @@ func (n *Node) removeGone(ctx context.Context) error {
 }
 
 func (n *Node) removeGoneSince(ctx context.Context, watch *replicaWatch) error {
-	if _, loaded := n.Catalog.Index(); !loaded {
-		return nil
-	}
 	stored, _, _ := watch.look(n, nil)
 	byID := map[int64]replica.Info{}
 	var ask []replica.Info

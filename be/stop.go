@@ -28,9 +28,7 @@ const (
 func (n *Node) Stop(ctx context.Context) error {
 	n.inflight.Close()
 	n.beginStop()
-	if n.Groups != nil {
-		n.reportStopping(ctx)
-	}
+	n.reportStopping(ctx)
 	n.stopLoads(ctx)
 	n.stopHTTP(ctx)
 	if n.flight != nil {
@@ -40,23 +38,19 @@ func (n *Node) Stop(ctx context.Context) error {
 	}
 	n.localQueries.Close()
 	n.localQueries.Wait(ctx)
-	if n.rpc != nil {
-		stopGRPC(ctx, n.rpc)
-	}
+	stopGRPC(ctx, n.rpc)
 	return n.close()
 }
 
 // stopLoads ends what loads are under way. What it has to leave is no failure:
 // acknowledged rows are in a WAL, and all other clients get an error.
 func (n *Node) stopLoads(ctx context.Context) {
-	if n.Groups != nil {
-		ctx, cancel := context.WithTimeout(ctx, groupGrace)
-		defer cancel()
-		if err := n.Groups.Stop(ctx); err != nil {
-			n.log.Warn("open groups are left in their WAL, the next start commits them", "err", err)
-		}
+	committing, cancel := context.WithTimeout(ctx, groupGrace)
+	defer cancel()
+	if err := n.Groups.Stop(committing); err != nil {
+		n.log.Warn("open groups are left in their WAL, the next start commits them", "err", err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, loadGrace)
+	ctx, cancel = context.WithTimeout(ctx, loadGrace)
 	defer cancel()
 	if left := n.inflight.Wait(ctx); left > 0 {
 		n.log.Warn("loads that did not end are given up", "loads", left)

@@ -271,7 +271,7 @@ func newRig(t *testing.T, change ...func(*options)) *rig {
 		Options{
 			Accounts: f, FinishTwoPhase: f.FinishTwoPhase, IsBackend: f.Serves, ErrorLogs: logs,
 			Forward: func() bool { return r.forward }, ErrorLogBytes: func() int64 { return r.errorLogBytes },
-			Health: func() (ready, stopping bool) { return true, false },
+			Stopping: func() bool { return false },
 		},
 	}
 	for _, c := range change {

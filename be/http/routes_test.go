@@ -94,10 +94,10 @@ func (fakeSettings) Update(key, value string, persist bool) error {
 }
 
 func TestSmallPaths(t *testing.T) {
-	state := [2]bool{true, false}
+	stopping := false
 	r := newRig(t, func(o *options) {
 		o.http.Settings = fakeSettings{}
-		o.http.Health = func() (ready, stopping bool) { return state[0], state[1] }
+		o.http.Stopping = func() bool { return stopping }
 	})
 	for _, tt := range []struct {
 		method, path string
@@ -123,14 +123,9 @@ func TestSmallPaths(t *testing.T) {
 			t.Errorf("%s %s: %d %q", tt.method, tt.path, code, body)
 		}
 	}
-	for _, tt := range []struct {
-		ready, stopping bool
-		want            string
-	}{{false, false, "Server is not ready"}, {false, true, "Server is shutting down"}} {
-		state = [2]bool{tt.ready, tt.stopping}
-		if code, body := r.get("GET", "/api/health"); code != 200 || !strings.Contains(body, tt.want) {
-			t.Errorf("health: %d %s", code, body)
-		}
+	stopping = true
+	if code, body := r.get("GET", "/api/health"); code != 200 || !strings.Contains(body, "Server is shutting down") {
+		t.Errorf("health: %d %s", code, body)
 	}
 }
 

@@ -30,8 +30,8 @@ type Options struct {
 	IsBackend func(host string, port int) bool
 	// DialBackend connects to the backend that a load is forwarded to.
 	DialBackend route.DialFunc
-	// Health says whether the node takes loads, and whether it is stopping.
-	Health func() (ready, stopping bool)
+	// Stopping reports whether the node has begun to stop.
+	Stopping func() bool
 	// ErrorLogBytes is load_error_log_limit_bytes.
 	ErrorLogBytes func() int64
 	// Audit may be nil.

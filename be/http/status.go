@@ -21,11 +21,8 @@ func (s *Server) notFound(w http.ResponseWriter, r *http.Request) {
 // health answers GET /api/health, always with status 200, as Doris does.
 func (s *Server) health(w http.ResponseWriter, _ *http.Request) {
 	body := `{"status": "OK","msg": "OK"}`
-	switch ready, stopping := s.o.Health(); {
-	case stopping:
+	if s.o.Stopping() {
 		body = `{"status": "Server is not available","msg": "Server is shutting down"}`
-	case !ready:
-		body = `{"status": "Server is not available","msg": "Server is not ready"}`
 	}
 	writeJSON(w, http.StatusOK, []byte(body))
 }

@@ -21,14 +21,14 @@ import (
 
 // Metrics are the metrics of one BE in a registry of their own.
 type Metrics struct {
-	// Summaries is summary.Store.Stats, or nil. It is set before the first scrape.
+	// Both are set before the first scrape. Summaries is summary.Store.Stats.
+	Groups    *groupcommit.Manager
 	Summaries func() (bytes, pending int64)
 
 	reg     *prometheus.Registry
 	commits *prometheus.CounterVec
 	seconds *prometheus.HistogramVec
 	steps   *prometheus.HistogramVec
-	groups  *groupcommit.Manager
 	wals    *wal.Manager
 	engine  *storage.Engine
 	pins    *pins.Registry
@@ -43,9 +43,6 @@ func New(e *storage.Engine, w *wal.Manager, p *pins.Registry) *Metrics {
 	m.reg.MustRegister(m.commits, m.seconds, m.steps, m, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }
-
-// Watch adds the group commit manager, once it exists.
-func (m *Metrics) Watch(g *groupcommit.Manager) { m.groups = g }
 
 // Step notes how long a step of a load took.
 func (m *Metrics) Step(step string, took time.Duration) {
@@ -196,11 +193,9 @@ func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
 	walCopies.Send(ch, float64(m.wals.Copies()))
 	m.disks(ch)
 	m.pinned(ch)
-	if m.Summaries != nil {
-		bytes, pending := m.Summaries()
-		summaryBytes.Send(ch, float64(bytes))
-		summariesPending.Send(ch, float64(pending))
-	}
+	bytes, pending := m.Summaries()
+	summaryBytes.Send(ch, float64(bytes))
+	summariesPending.Send(ch, float64(pending))
 	s := m.engine.Stats()
 	objects := m.engine.Objects()
 	coldBytes.Send(ch, float64(s.ColdBytes))
@@ -222,15 +217,12 @@ func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
 		diskUsed.Send(ch, float64(s.Bytes[d.Path]), d.Path)
 	}
 	system(ch)
-	if m.groups == nil {
-		return
-	}
-	for id, t := range m.groups.Stats() {
+	for id, t := range m.Groups.Stats() {
 		table := strconv.FormatInt(id, 10)
 		lag.Send(ch, t.Lag.Seconds(), table)
 		throttled.Send(ch, t.Throttled.Seconds(), table)
 	}
-	c := m.groups.Counters()
+	c := m.Groups.Counters()
 	groupLoads.Send(ch, float64(c.Loads.Load()+c.Sharers.Load()))
 	repeats.Send(ch, float64(c.Repeats.Load()), "joined")
 	repeats.Send(ch, float64(c.LeftOut.Load()), "left_out")
