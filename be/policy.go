@@ -20,8 +20,8 @@ type policies struct {
 
 	mu    sync.Mutex
 	index uint64
-	// tables are those of that index, nil before the first call.
-	tables      map[*meta.Table]bool
+	// tables are those of that index.
+	tables      meta.Tracker
 	byPartition map[int64]*policy
 }
 
@@ -59,9 +59,9 @@ func (p *policies) recordsGrowth(partitionID int64) bool { return p.find(partiti
 func (p *policies) find(partitionID int64) policy {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if index, _ := p.catalog.Index(); p.tables == nil || index != p.index {
+	if index, _ := p.catalog.Index(); index != p.index {
 		p.index = index
-		p.refresh()
+		p.tables.Update(p.catalog.Tables(), p.replace)
 	}
 	if found := p.byPartition[partitionID]; found != nil {
 		return *found
@@ -69,26 +69,17 @@ func (p *policies) find(partitionID int64) policy {
 	return policy{}
 }
 
-// refresh visits only the partitions of tables that have changed.
-func (p *policies) refresh() {
-	before := p.tables
-	p.tables = map[*meta.Table]bool{}
-	for _, t := range p.catalog.Tables() {
-		p.tables[t] = true
-	}
-	for t := range before {
-		if !p.tables[t] {
-			for _, part := range t.AllPartitions() {
-				delete(p.byPartition, part.ID)
-			}
+// replace is the callback of meta.Tracker.Update.
+func (p *policies) replace(old, now *meta.Table) {
+	if old != nil {
+		for _, part := range old.AllPartitions() {
+			delete(p.byPartition, part.ID)
 		}
 	}
-	for t := range p.tables {
-		if !before[t] {
-			own := policyOf(t)
-			for _, part := range t.AllPartitions() {
-				p.byPartition[part.ID] = own
-			}
+	if now != nil {
+		own := policyOf(now)
+		for _, part := range now.AllPartitions() {
+			p.byPartition[part.ID] = own
 		}
 	}
 }
