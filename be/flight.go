@@ -4,10 +4,8 @@ import (
 	"context"
 	"time"
 
-	"dorisgo/be/catalog"
 	"dorisgo/be/flight"
 	"dorisgo/internal/tcp"
-	"dorisgo/meta"
 	"dorisgo/query/scan"
 	"dorisgo/rpc/fepb"
 )
@@ -40,15 +38,5 @@ func (n *Node) catalogForTickets(ctx context.Context) scan.Catalog {
 	ctx, cancel := context.WithTimeout(ctx, ticketWait)
 	defer cancel()
 	_ = n.Resolver.CatchUp(ctx) // see ticketWait
-	return ticketCatalog{n.Catalog}
-}
-
-type ticketCatalog struct{ *catalog.Catalog }
-
-// Table implements scan.Catalog.
-func (c ticketCatalog) Table(db, name string) (t *meta.Table) {
-	if d, ok := c.Database(db); ok {
-		t, _ = c.Catalog.Table(d.ID, name)
-	}
-	return t
+	return readersCatalog{n.Catalog, n.Resolver}
 }

@@ -15,7 +15,6 @@ import (
 	bemetrics "dorisgo/be/metrics"
 	berpc "dorisgo/be/rpc"
 	"dorisgo/be/write"
-	"dorisgo/block"
 	"dorisgo/direct"
 	"dorisgo/internal/audit"
 	"dorisgo/internal/forward"
@@ -54,10 +53,7 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	n.Writer = write.NewWriter(write.Options{
 		BackendID: n.ID, Tables: n.Resolver, Groups: n.Groups, Pulse: &n.pulse, Sink: n.Sink, HasKeys: peers.HasKeys, MaxRowBytes: cfg.MaxRowBytes,
 		PublishWait: cmp.Or(cfg.Groups.CommitTimeout, 180*time.Second) / 2, ForceSync: cfg.WaitGroups, Suspicion: n.suspicion, Logger: n.log,
-		Forwarder: &n.forwarder,
-		Scan: func(ctx context.Context, r *bepb.QueryRequest, take func(*block.Block) error) error {
-			return n.executor.Scan(ctx, r, take)
-		},
+		Forwarder: &n.forwarder, Scan: n.executor.Scan,
 		Lookup: func(ctx context.Context, id int64, r *bepb.LookupRequest) (*bepb.LookupReply, error) {
 			if id == n.ID {
 				return n.executor.Lookup(ctx, r)

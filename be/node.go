@@ -22,7 +22,6 @@ import (
 	"dorisgo/be/backup"
 	"dorisgo/be/catalog"
 	"dorisgo/be/directwrite"
-	"dorisgo/be/flight"
 	behttp "dorisgo/be/http"
 	"dorisgo/be/inflight"
 	"dorisgo/be/ingest"
@@ -55,6 +54,7 @@ import (
 	"dorisgo/query/files"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
+	"dorisgo/rpc/outside"
 	"dorisgo/rpc/peer"
 	"dorisgo/storage"
 	"dorisgo/storage/cold"
@@ -178,7 +178,7 @@ type Node struct {
 	created      time.Time
 	kafka        *kafka.Service
 	s3           http.Handler
-	flight       *flight.Server
+	flight       *outside.Server
 	front        *health.Front
 	identity     identity
 	// term is that of the leader that registered this incarnation.
@@ -241,6 +241,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 func newNode(cfg Config) *Node {
 	cfg.FS = cmp.Or(cfg.FS, vfs.Default)
 	cfg.Heartbeat = cmp.Or(max(cfg.Heartbeat, 0), time.Second)
+	cfg.Duck.MaxConcurrent = cmp.Or(max(cfg.Duck.MaxConcurrent, 0), 8) // the statements that are coordinated here at the same time
 	cfg.MinLevel = cmp.Or(cfg.MinLevel, meta.MinLevel)
 	cfg.BlockBytes = cmp.Or(max(cfg.BlockBytes, 0), math.MaxInt32)
 	if cfg.Pins == nil {
@@ -289,14 +290,6 @@ func (n *Node) begin(ctx context.Context) error {
 	return n.serve()
 }
 
-// statements is how many statements are coordinated here at the same time.
-func statements(o duck.Options) int {
-	if o.MaxConcurrent <= 0 {
-		return 8
-	}
-	return o.MaxConcurrent
-}
-
 // flushMemory is what writing and merging files may take, in bytes.
 func (c *Config) flushMemory() int64 { return cmp.Or(c.FlushMemory, c.Duck.MemoryLimitBytes, 1<<30) }
 
@@ -322,7 +315,7 @@ func (n *Node) openEngines() (err error) {
 	queries := n.cfg.Duck
 	queries.Writes = func() int64 { return n.WALs.Counters().Frames + n.Engine.Writes() }
 	// As many scans for other BEs run beside the statements that are coordinated here.
-	queries.MaxConcurrent = 2*statements(n.cfg.Duck) + share.Spare(statements(n.cfg.Duck))
+	queries.MaxConcurrent = 2*queries.MaxConcurrent + share.Spare(queries.MaxConcurrent)
 	scratch := filepath.Join(queries.TempDir, "files-of-queries")
 	queries.MaxConcurrent, queries.Dirs = queries.MaxConcurrent+files.MaxExports+share.Spare(files.MaxExports), append([]string{scratch}, queries.Dirs...)
 	if queries.SpillLimitBytes = n.cfg.SpillLimit; queries.SpillLimitBytes > 0 {
@@ -339,7 +332,7 @@ func (n *Node) openEngines() (err error) {
 // they do not wait for queries.
 func (n *Node) openLoadEngine() (*duck.DB, error) {
 	o := n.cfg.Duck
-	o.MaxConcurrent, o.Threads, o.Dirs = statements(n.cfg.Duck)+exec.ParquetReads+share.Spare(exec.ParquetReads), 1, []string{n.spoolDir()}
+	o.MaxConcurrent, o.Threads, o.Dirs = o.MaxConcurrent+exec.ParquetReads+share.Spare(exec.ParquetReads), 1, []string{n.spoolDir()}
 	if n.cfg.LoadMemory > 0 {
 		o.MemoryLimitBytes = n.cfg.LoadMemory
 	}
@@ -536,7 +529,7 @@ func (n *Node) serve() error {
 	x := n.executor // the storage uses its cache already
 	x.Self, x.Storage, x.Peers, x.Duck, x.ReadFiles = n.ID, n.Engine, peers, n.queries, n.files.Read
 	x.HasCold = n.Engine.HasCold
-	x.Queue = exec.Queue{Slots: statements(n.cfg.Duck), Timeout: n.cfg.QueueTimeout}
+	x.Queue = exec.Queue{Slots: cfg.Duck.MaxConcurrent, Timeout: n.cfg.QueueTimeout}
 	x.Spool = exec.Spool{Dir: n.cfg.Duck.TempDir, Files: n.resultFiles}
 	x.Summaries = &summary.Store{Engine: n.Engine, Duck: n.queries, Logger: n.log, Catalog: n.Catalog, Eager: cfg.EagerSummaries}
 	n.Metrics.Summaries = x.Summaries.Stats
@@ -551,7 +544,7 @@ func (n *Node) serve() error {
 		n:        n, copier: write.NewCopier(n.Writer, &n.inflight, n.Engine),
 	}
 	server.FenceBefore(n.identity.MetaEpoch, n.term)
-	n.s3 = n.offerObjects(n.Pins)
+	n.s3 = n.offerObjects()
 	bepb.RegisterBackendServer(n.rpc, server)
 	server.HandleCalls(n.rpc)
 	if cfg.HTTP != nil {
@@ -565,7 +558,7 @@ func (n *Node) serve() error {
 	n.startPeriodicTasks()
 	n.wg.Go(func() { n.watchVitals(n.ctx, peers) })
 	n.wg.Go(func() { n.advanceBootEpoch(n.ctx) })
-	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, newSealer(n.Catalog, n.Groups.Seal).poll) })
+	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, sealChanged(n.Catalog, n.Groups.Seal)) })
 	n.wg.Go(func() { retryWALs(n.ctx, n.Catalog, n.Groups.Retry) })
 	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, n.Groups.Review) })
 	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, giveUpOnDead(n.Catalog.Backends, cfg.Pool.HangUp)) })

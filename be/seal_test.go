@@ -24,7 +24,7 @@ func TestTablesThatChangeAreSealed(t *testing.T) {
 		}
 	}
 	var sealed []int64
-	s := newSealer(c, func(id int64) { sealed = append(sealed, id) })
+	poll := sealChanged(c, func(id int64) { sealed = append(sealed, id) })
 	for _, step := range []struct {
 		name string
 		ev   *fepb.CatalogEvent
@@ -42,7 +42,7 @@ func TestTablesThatChangeAreSealed(t *testing.T) {
 	} {
 		put(step.ev, step.now...)
 		sealed = nil
-		s.poll()
+		poll()
 		if !slices.Equal(sealed, step.want) {
 			t.Errorf("%s: sealed %v, want %v", step.name, sealed, step.want)
 		}

@@ -47,7 +47,7 @@ const (
 	idleTime = 5 * time.Minute
 )
 
-// Config is what a Server works with.
+// Config is what the service works with.
 type Config struct {
 	Exec *exec.Executor
 	// Keys are peer.Self.ScanKeys.
@@ -61,13 +61,8 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// Server is a backend's Flight service.
-type Server struct {
-	*outside.Server
-}
-
-// New returns a Server, which is started and stopped like any gRPC server.
-func New(cfg Config) *Server {
+// New returns a backend's Flight service, which is started and stopped like any gRPC server.
+func New(cfg Config) *outside.Server {
 	options := []grpc.ServerOption{
 		grpc.MaxConcurrentStreams(scan.MaxSends),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: idleTime, Time: time.Minute}),
@@ -76,7 +71,7 @@ func New(cfg Config) *Server {
 	if cfg.TLS != nil {
 		options = append(options, grpc.Creds(credentials.NewTLS(cfg.TLS)))
 	}
-	s := &Server{outside.NewServer(budget{semaphore.NewWeighted(maxArriving)}, maxTicket, options...)}
+	s := outside.NewServer(budget{semaphore.NewWeighted(maxArriving)}, maxTicket, options...)
 	s.RegisterService(&pb.FlightService_ServiceDesc, &service{cfg: cfg, slots: share.NewLimit(scan.MaxSends)})
 	return s
 }

@@ -125,7 +125,7 @@ func (w *world) refused(user string, tablet int64, text string) {
 
 func (w *world) reads(name string) bool {
 	w.t.Helper()
-	o, err := w.Open(w.t.Context(), s3serve.Path{Table: table, Name: name})
+	o, err := w.Open(w.t.Context(), s3serve.Path{Table: table, Node: s3serve.BackendNode(7), Name: name})
 	if err != nil {
 		if !doriserr.Is(err, doriserr.VersionGone) {
 			w.t.Errorf("%s: %v", name, err)

@@ -3,6 +3,7 @@ package pins
 import (
 	"cmp"
 	"context"
+	"io/fs"
 	"log/slog"
 	"sync"
 	"time"
@@ -155,6 +156,9 @@ const readsCountEvery = 5 * time.Second
 
 // Open implements s3serve.Store.
 func (r *Registry) Open(_ context.Context, path s3serve.Path) (s3serve.Object, error) {
+	if path.Node != s3serve.BackendNode(r.backendID) {
+		return nil, fs.ErrNotExist
+	}
 	for {
 		h, size := r.find(path)
 		if h == nil {

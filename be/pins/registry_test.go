@@ -16,7 +16,7 @@ func TestOnlyPinnedFilesOfTheTableOpen(t *testing.T) {
 		w.want("-a")
 		w.pin("ann", 1)
 		w.want("a", "d", "-b", "-../a", "-")
-		if _, err := w.Open(w.t.Context(), s3serve.Path{Table: table + 1, Name: "a"}); !doriserr.Is(err, doriserr.VersionGone) {
+		if _, err := w.Open(w.t.Context(), s3serve.Path{Table: table + 1, Node: s3serve.BackendNode(7), Name: "a"}); !doriserr.Is(err, doriserr.VersionGone) {
 			w.t.Errorf("a file of another table: %v", err)
 		}
 	})
