@@ -62,36 +62,18 @@ func (c *Catalog) clear() {
 // Apply takes one event of the stream. An event that cannot be read changes
 // nothing.
 func (c *Catalog) Apply(ev *fepb.CatalogEvent) error {
-	dbs, err := decodeAll(ev.Databases, meta.DecodeDatabase)
-	if err != nil {
-		return fmt.Errorf("cannot read a database of the catalog: %w", err)
-	}
-	tables, err := decodeAll(ev.Tables, meta.DecodeTable)
-	if err != nil {
-		return fmt.Errorf("cannot read a table of the catalog: %w", err)
-	}
-	backends, err := decodeAll(ev.Backends, meta.DecodeBackend)
-	if err != nil {
-		return fmt.Errorf("cannot read a backend of the catalog: %w", err)
-	}
-	users, err := decodeAll(ev.Users, meta.DecodeUser)
-	if err != nil {
-		return fmt.Errorf("cannot read a user of the catalog: %w", err)
-	}
-	roles, err := decodeAll(ev.Roles, meta.DecodeRole)
-	if err != nil {
-		return fmt.Errorf("cannot read a role of the catalog: %w", err)
-	}
-	resources, err := decodeAll(ev.Resources, meta.DecodeResource)
-	if err != nil {
-		return fmt.Errorf("cannot read a resource of the catalog: %w", err)
+	dbs, errDBs := decodeAll("a database of the catalog", ev.Databases, meta.DecodeDatabase)
+	tables, errTables := decodeAll("a table of the catalog", ev.Tables, meta.DecodeTable)
+	backends, errBackends := decodeAll("a backend of the catalog", ev.Backends, meta.DecodeBackend)
+	users, errUsers := decodeAll("a user of the catalog", ev.Users, meta.DecodeUser)
+	roles, errRoles := decodeAll("a role of the catalog", ev.Roles, meta.DecodeRole)
+	resources, errResources := decodeAll("a resource of the catalog", ev.Resources, meta.DecodeResource)
+	changed, errChanged := decodeAll("a change of a table", ev.ChangedTables, c.changedTable)
+	if err := cmp.Or(errDBs, errTables, errBackends, errUsers, errRoles, errResources, errChanged); err != nil {
+		return err
 	}
 	for _, t := range tables {
 		c.sharePartitions(t)
-	}
-	changed, err := decodeAll(ev.ChangedTables, c.changedTable)
-	if err != nil {
-		return fmt.Errorf("cannot read a change of a table: %w", err)
 	}
 	tables = append(tables, changed...)
 	c.mu.Lock()
@@ -168,12 +150,12 @@ func (c *Catalog) changedTable(change *fepb.TableChange) (*meta.Table, error) {
 	return meta.TableChange{Table: rest, Base: change.Base, Partitions: change.Partitions, Dropped: change.Dropped}.On(old)
 }
 
-func decodeAll[R, T any](raw []R, decode func(R) (T, error)) ([]T, error) {
+func decodeAll[R, T any](what string, raw []R, decode func(R) (T, error)) ([]T, error) {
 	out := make([]T, 0, len(raw))
 	for _, p := range raw {
 		v, err := decode(p)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("cannot read %s: %w", what, err)
 		}
 		out = append(out, v)
 	}
@@ -263,12 +245,17 @@ func (c *Catalog) OnChange(ctx context.Context, f func()) {
 	})
 }
 
-// Database finds a database by name.
-func (c *Catalog) Database(name string) (*meta.Database, bool) {
+// lookUp reads one of the maps of c. It takes a pointer, since a snapshot replaces them.
+func lookUp[K comparable, V any](c *Catalog, m *map[K]V, key K) (V, bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	d, ok := c.dbNames[name]
-	return d, ok
+	v, ok := (*m)[key]
+	return v, ok
+}
+
+// Database finds a database by name.
+func (c *Catalog) Database(name string) (*meta.Database, bool) {
+	return lookUp(c, &c.dbNames, name)
 }
 
 // Databases are all of them, in no order.
@@ -280,26 +267,17 @@ func (c *Catalog) Databases() []*meta.Database {
 
 // DatabaseByID finds a database.
 func (c *Catalog) DatabaseByID(id int64) (*meta.Database, bool) {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	d, ok := c.dbs[id]
-	return d, ok
+	return lookUp(c, &c.dbs, id)
 }
 
 // Table finds a table by name in a database.
 func (c *Catalog) Table(db int64, name string) (*meta.Table, bool) {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	t, ok := c.names[tableName{db, name}]
-	return t, ok
+	return lookUp(c, &c.names, tableName{db, name})
 }
 
 // TableByID finds a table.
 func (c *Catalog) TableByID(id int64) (*meta.Table, bool) {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	t, ok := c.tables[id]
-	return t, ok
+	return lookUp(c, &c.tables, id)
 }
 
 // Resource finds a resource by its location, and is nil if there is none.
@@ -316,10 +294,7 @@ func (c *Catalog) Resource(location string) *meta.Resource {
 
 // Backend finds a BE.
 func (c *Catalog) Backend(id int64) (*meta.Backend, bool) {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	b, ok := c.backends[id]
-	return b, ok
+	return lookUp(c, &c.backends, id)
 }
 
 // Backends are all BEs, in the order of their ids.
@@ -381,10 +356,7 @@ func (c *Catalog) Role(name string) *meta.Role {
 
 // Global is a global variable that was set; its default is the reader's.
 func (c *Catalog) Global(name string) (string, bool) {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	v, ok := c.globals[name]
-	return v, ok
+	return lookUp(c, &c.globals, name)
 }
 
 // Tables are all tables, in the order of their ids.
