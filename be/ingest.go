@@ -46,7 +46,7 @@ func (n *Node) openIngest(peers *berpc.Peers) (err error) {
 	n.audit = audit.EventsOf(cfg.Audit, func(user string) bool { return n.Catalog.User(user) != nil })
 	n.Resolver = &write.Resolver{Catalog: n.Catalog, Sink: n.Sink, Self: cfg.Pool.Self()}
 	n.Resolver.Guard = &priv.Guard{
-		User: n.Catalog.User, Report: n.Resolver.ReportLogin, CatchUp: n.Resolver.CatchUp, TicketKeys: cfg.Pool.Self().TicketKeys,
+		User: n.Catalog.User, Report: n.Sink.ReportLogin, CatchUp: n.Resolver.CatchUp, TicketKeys: cfg.Pool.Self().TicketKeys,
 		Rules: cfg.Origins, Upgrading: func() bool { return !cfg.Standalone && n.Sink.FeatureLevel() < meta.ClosedLevel }, Logger: n.log,
 	}
 	n.forwarder.peers = peers

@@ -101,7 +101,7 @@ func (d *partSource) storeChange(ctx context.Context) error {
 	if err := d.change.findKeys(d.collisions != nil); err != nil {
 		return err
 	}
-	tx, err := d.s.leases.Run(ctx, d.stored, token, d.change.compute)
+	tx, err := d.s.writer.LeaseCommit(ctx, d.stored, token, d.change.compute)
 	d.load.Result.Label, d.load.Result.TxnID = tx.Label, tx.ID
 	return err
 }

@@ -29,7 +29,6 @@ type Service struct {
 	mappings sync.Pool
 	// recent has the latest keys of rows, and points has the keys of record.Series, which would crowd out the others.
 	recent, points record.RecentKeys
-	leases         *write.Leases
 	batches        *batch.Batcher[batchKey, sharedLoad]
 	// overwrites and reloads have the tables for which the log has a warning of that kind.
 	overwrites, reloads hourlyTables
@@ -40,7 +39,7 @@ type Service struct {
 
 // NewService returns a Service for a pipeline that stores its rows with w. memory is the backend's limit, or 0 for none.
 func NewService(p *ingest.Pipeline, w *write.Writer, memory int64) *Service {
-	return &Service{pipeline: p, writer: w, mappings: sync.Pool{New: func() any { return &ingest.KeptMapping{} }}, leases: write.NewLeases(w),
+	return &Service{pipeline: p, writer: w, mappings: sync.Pool{New: func() any { return &ingest.KeptMapping{} }},
 		warnings: overwriteWarnings{byTable: map[int64]overwriteWarning{}},
 		senders:  senders{tables: map[senderKey][]storedTable{}},
 		batches:  newBatches(),

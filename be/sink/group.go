@@ -109,6 +109,7 @@ var walCopies = [...]fepb.WalCopy{
 func (g Groups) TakeOver(ctx context.Context, ask groupcommit.TakeOverRequest) (groupcommit.Txn, groupcommit.State, error) {
 	h := ask.Header
 	r := &fepb.TakeOverRequest{
+		BackendId: g.id.BackendID, BootEpoch: g.id.BootEpoch,
 		DbId: h.DBID, Label: h.Label, TableId: h.TableID, TableEpoch: h.TableEpoch, MetaEpoch: h.MetaEpoch,
 		Copy: walCopies[ask.Copy], Torn: ask.Torn, WaitedMs: ask.Waited.Milliseconds(),
 	}
@@ -118,15 +119,16 @@ func (g Groups) TakeOver(ctx context.Context, ask groupcommit.TakeOverRequest) (
 			r.Copy = fepb.WalCopy_WAL_SPOILED
 		}
 	}
-	tx, state, fate, err := g.Sink.TakeOver(ctx, r)
+	reply, err := peer.Ask(ctx, g.leader, fepb.FrontendClient.TakeOver, r)
 	if doriserr.Is(err, doriserr.TxnNotFound) {
 		return groupcommit.Txn{}, groupcommit.StateUnknown, nil
 	}
 	if err != nil {
 		return groupcommit.Txn{}, 0, err
 	}
+	tx := Txn{ID: reply.TxnId, Label: reply.Label, OwnerEpoch: reply.OwnerEpoch, TableEpoch: reply.TableEpoch, TableIndex: reply.TableIndex, Incomplete: reply.Lost}
 	tx.Replay = true
-	switch state {
+	switch txn.State(reply.State) {
 	case txn.Committed:
 		return tx, groupcommit.StateCommitted, nil
 	case txn.Visible:
@@ -134,7 +136,7 @@ func (g Groups) TakeOver(ctx context.Context, ask groupcommit.TakeOverRequest) (
 	case txn.Aborted:
 		return tx, groupcommit.StateAborted, nil
 	}
-	switch fate {
+	switch reply.Table {
 	case fepb.TableFate_TABLE_RECYCLED:
 		return tx, groupcommit.StateRecycled, nil
 	case fepb.TableFate_TABLE_ERASED:

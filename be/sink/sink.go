@@ -176,17 +176,6 @@ func (s *Sink) Abort(ctx context.Context, tx Txn, reason string) error {
 	return err
 }
 
-// TakeOver makes this incarnation the owner of a group whose WAL it has.
-func (s *Sink) TakeOver(ctx context.Context, r *fepb.TakeOverRequest) (Txn, txn.State, fepb.TableFate, error) {
-	r.BackendId, r.BootEpoch = s.id.BackendID, s.id.BootEpoch
-	reply, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.TakeOver, r)
-	if err != nil {
-		return Txn{}, 0, 0, err
-	}
-	tx := Txn{ID: reply.TxnId, Label: reply.Label, OwnerEpoch: reply.OwnerEpoch, TableEpoch: reply.TableEpoch, TableIndex: reply.TableIndex, Incomplete: reply.Lost}
-	return tx, txn.State(reply.State), reply.Table, nil
-}
-
 // Release reports that the WALs of groups are gone.
 func (s *Sink) Release(ctx context.Context, txnIDs []int64) error {
 	_, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.Release, &fepb.ReleaseRequest{BackendId: s.id.BackendID, BootEpoch: s.id.BootEpoch, TxnIds: txnIDs})

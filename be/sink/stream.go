@@ -86,10 +86,13 @@ func (s *Sink) CatalogIndex(ctx context.Context) (uint64, error) {
 	return r.GetIndex(), err
 }
 
-// ReportLogin reports a login to the leader, and returns the catalog index that includes its effect.
-func (s *Sink) ReportLogin(ctx context.Context, user string, failed bool) (uint64, error) {
+// ReportLogin is priv.Guard.Report. After a failed login it waits until the copy of the catalog has its effect.
+func (s *Sink) ReportLogin(ctx context.Context, user string, failed bool) error {
 	r, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.ReportLogin, &fepb.ReportLoginRequest{User: user, Failed: failed})
-	return r.GetCatalogIndex(), err
+	if err != nil || !failed {
+		return err
+	}
+	return s.Catalog.Wait(ctx, r.CatalogIndex)
 }
 
 // WriteStream implements groupcommit.Sink.

@@ -13,7 +13,6 @@ import (
 	"dorisgo/be/sink"
 	"dorisgo/block"
 	"dorisgo/doriserr"
-	"dorisgo/internal/batch"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
@@ -157,7 +156,7 @@ func (r *Round) Admit(ctx context.Context, rows *block.Block) error {
 // Compute runs under the lease, maybe on the goroutine of another change.
 type Compute func(context.Context, *Round) (*block.Block, RowsByKey, error)
 
-// change is one call of Leases.Run. Its tx and err are set before done is closed.
+// change is one call of LeaseCommit. Its tx and err are set before done is closed.
 type change struct {
 	ctx     context.Context //nolint:containedctx // another call's goroutine may run the change
 	table   *meta.Table
@@ -173,22 +172,12 @@ type change struct {
 
 func (c *change) take() bool { return !c.taken.Swap(true) }
 
-// Leases runs changes under table leases. It is safe for concurrent use.
-type Leases struct {
-	w       *Writer
-	batches *batch.Batcher[txn.Use, []*change]
-}
-
-// NewLeases returns Leases that commit through w.
-func NewLeases(w *Writer) *Leases {
-	return &Leases{w: w, batches: batch.New[txn.Use](batch.Options[[]*change]{Run: w.runChanges})}
-}
-
-// Run returns once the rows that compute makes for t are committed, or have failed. If an earlier commit has the token, it returns that one.
-func (ls *Leases) Run(ctx context.Context, t *meta.Table, token txn.Token, compute Compute) (sink.Txn, error) {
+// LeaseCommit runs a change under a table lease, and returns once the rows that compute makes for t are committed,
+// or have failed. If an earlier commit has the token, it returns that one.
+func (w *Writer) LeaseCommit(ctx context.Context, t *meta.Table, token txn.Token, compute Compute) (sink.Txn, error) {
 	if token.Key != 0 {
 		// A repeat that got past this check would find its own keys taken, and its commit would be refused.
-		stored, _, err := ls.w.Sink.CheckTokenWithin(ctx, t.ID, token, roundWait)
+		stored, _, err := w.Sink.CheckTokenWithin(ctx, t.ID, token, roundWait)
 		if err != nil {
 			return sink.Txn{}, err
 		}
@@ -197,7 +186,7 @@ func (ls *Leases) Run(ctx context.Context, t *meta.Table, token txn.Token, compu
 		}
 	}
 	c := &change{ctx: ctx, table: t, compute: compute, token: token, done: make(chan struct{})}
-	b, first := ls.batches.Join(txn.Use{TableID: t.ID, SchemaVersion: t.SchemaVersion}, func(changes *[]*change) bool {
+	b, first := w.changes.Join(txn.Use{TableID: t.ID, SchemaVersion: t.SchemaVersion}, func(changes *[]*change) bool {
 		*changes = append(*changes, c)
 		return true
 	})

@@ -71,15 +71,6 @@ func (r *Resolver) Authenticate(ctx context.Context, l priv.Login, token string)
 	return user, cmp.Or(r.Guard.CheckTransport(ctx), err)
 }
 
-// ReportLogin is priv.Guard.Report.
-func (r *Resolver) ReportLogin(ctx context.Context, user string, failed bool) error {
-	index, err := r.Sink.ReportLogin(ctx, user, failed)
-	if err != nil || !failed {
-		return err
-	}
-	return r.Catalog.Wait(ctx, index)
-}
-
 // Authorize checks what an authenticated user may do with a database or table.
 func (r *Resolver) Authorize(ctx context.Context, who priv.Who, rule *priv.Rule, on meta.Scope) error {
 	return r.askCatalog(ctx, func() error { return rule.Check(r.Catalog, who, on) })

@@ -54,6 +54,7 @@ type Writer struct {
 	drafts  *batch.Batcher[draftKey, draft]
 	// endDrafts cancels those that are under way.
 	endDrafts    context.CancelFunc
+	changes      *batch.Batcher[txn.Use, []*change]
 	ids          autoid.Filler
 	underWay     updatesUnderWay
 	forwardRates loadRates
@@ -71,6 +72,7 @@ func NewWriter(o Options) *Writer {
 	ctx, cancel := context.WithCancel(context.Background()) // a draft outlives the loads that leave it
 	w := &Writer{Options: o, aborter: a, ids: autoid.Filler{Take: o.Sink.TakeIDs}, endDrafts: cancel}
 	w.drafts = w.newDrafts(ctx)
+	w.changes = batch.New[txn.Use](batch.Options[[]*change]{Run: w.runChanges})
 	return w
 }
 
