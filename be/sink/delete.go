@@ -26,14 +26,11 @@ func (s *Sink) AwaitEarlier(ctx context.Context, tx Txn, wait time.Duration) (ma
 	return r.GetCommitted(), err
 }
 
-// WriteDelete is Write for the encoded predicate of a DELETE, which every tablet of some
-// partitions gets.
+// WriteDelete is Write for the encoded predicate of a DELETE. Every tablet gets it in those of some partitions
+// in which it may match rows.
 func (s *Sink) WriteDelete(ctx context.Context, tx Txn, t *meta.Table, parts []*meta.Partition, predicate []byte) (*Written, error) {
 	w := newWrite(s, tx, t, false, false)
-	if err := w.withoutMirror(); err != nil {
-		return nil, err
-	}
-	if err := w.addDelete(ctx, parts, predicate); err != nil {
+	if err := w.addDeletes(ctx, parts, [][]byte{predicate}); err != nil {
 		return nil, err
 	}
 	return w.written(), nil

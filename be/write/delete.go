@@ -5,12 +5,10 @@ import (
 	"slices"
 
 	"dorisgo/be/sink"
-	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
-	"dorisgo/sql/partition"
 )
 
 // commitDelete writes and commits the predicate of a DELETE in a table without a UNIQUE KEY.
@@ -46,16 +44,12 @@ func (w *Writer) writeDelete(ctx context.Context, tx sink.Txn, item *bepb.LoadIt
 	if err != nil {
 		return err
 	}
-	predicate, err := block.DecodePredicate(item.Delete)
-	if err != nil {
-		return err
-	}
 	considered := map[int64]bool{}
 	for _, b := range written.Bases {
 		considered[b.PartitionId] = true
 	}
 	parts = slices.DeleteFunc(slices.Clone(parts), func(p *meta.Partition) bool { return considered[p.ID] })
-	more, err := w.Sink.WriteDelete(ctx, tx, t, partition.Matching(t, parts, predicate), item.Delete)
+	more, err := w.Sink.WriteDelete(ctx, tx, t, parts, item.Delete)
 	if err != nil {
 		return err
 	}
