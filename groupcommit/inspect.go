@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"time"
 
@@ -92,16 +91,5 @@ func (m *Manager) eachRecord(path string, visit func(wal.Record) error) (wal.Hea
 		return h, err
 	}
 	defer r.Close()
-	for {
-		rec, err := r.Next()
-		if errors.Is(err, io.EOF) {
-			return h, nil
-		}
-		if err == nil {
-			err = visit(rec)
-		}
-		if err != nil {
-			return h, err
-		}
-	}
+	return h, r.Each(visit)
 }

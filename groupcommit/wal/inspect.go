@@ -1,7 +1,6 @@
 package wal
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -78,21 +77,15 @@ func (i *Inspection) read(fs vfs.FS) error {
 	}
 	defer r.Close()
 	i.Header = inspectHeader(&h)
-	i.End = r.Offset()
-	for {
-		rec, err := r.Next()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		if i.End = r.Offset(); r.Frames() != len(i.Frames) {
+	i.End = r.off
+	return r.Each(func(rec Record) error {
+		if i.End = r.off; r.frames != len(i.Frames) {
 			i.Frames = append(i.Frames, InspectedFrame{End: i.End})
 		}
 		f := &i.Frames[len(i.Frames)-1]
 		f.Loads = append(f.Loads, InspectedLoad{fmt.Sprintf("%x", rec.RequestID), rec.Rows, len(rec.Encoded)})
-	}
+		return nil
+	})
 }
 
 func inspectHeader(h *Header) *InspectedHeader {

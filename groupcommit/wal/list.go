@@ -3,7 +3,6 @@ package wal
 import (
 	"context"
 	"errors"
-	"io"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -93,11 +92,5 @@ func end(fs vfs.FS, path string) error {
 		return err
 	}
 	defer r.Close()
-	for err == nil {
-		_, err = r.Next()
-	}
-	if errors.Is(err, io.EOF) {
-		return nil
-	}
-	return err
+	return r.Each(func(Record) error { return nil })
 }

@@ -160,7 +160,7 @@ func (r *Reader) Next() (Record, error) {
 			return Record{}, r.end
 		}
 		r.end = r.nextFrame()
-		if r.off < r.least && (errors.Is(r.end, io.EOF) || errors.Is(r.end, ErrTorn)) {
+		if r.off < r.least && ended(r.end) {
 			r.end = &TornError{Offset: r.off, Bytes: r.least - r.off, Cut: true}
 		}
 	}
@@ -173,11 +173,21 @@ func (r *Reader) Next() (Record, error) {
 	return rec, nil
 }
 
-// Frames is the number of sound frames met so far.
-func (r *Reader) Frames() int { return r.frames }
-
-// Offset is the end of the last sound frame met.
-func (r *Reader) Offset() int64 { return r.off }
+// Each visits the remaining records. Its error is that of visit or of Next, but nil in place of io.EOF.
+func (r *Reader) Each(visit func(Record) error) error {
+	for {
+		rec, err := r.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err == nil {
+			err = visit(rec)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
 
 // Close closes the file.
 func (r *Reader) Close() error { return r.f.Close() }
