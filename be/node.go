@@ -313,7 +313,7 @@ func (n *Node) openEngines() (err error) {
 		return fmt.Errorf("cannot remove old spill files: %w", err)
 	}
 	queries := n.cfg.Duck
-	queries.Writes = func() int64 { return n.WALs.Counters().Frames + n.Engine.Writes() }
+	queries.Writes = func() int64 { return n.WALs.Counters().Frames.Load() + n.Engine.Writes() }
 	// As many scans for other BEs run beside the statements that are coordinated here.
 	queries.MaxConcurrent = 2*queries.MaxConcurrent + share.Spare(queries.MaxConcurrent)
 	scratch := filepath.Join(queries.TempDir, "files-of-queries")

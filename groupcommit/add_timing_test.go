@@ -98,7 +98,7 @@ func benchmarkAdd(b *testing.B, dir string, async bool, clients int) {
 	b.StopTimer()
 	c := wals.Counters()
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "loads/s")
-	b.ReportMetric(float64(c.Frames)/float64(b.N), "fsyncs/op")
+	b.ReportMetric(float64(c.Frames.Load())/float64(b.N), "fsyncs/op")
 	if err := m.Stop(context.Background()); err != nil {
 		b.Fatal(err)
 	}

@@ -106,7 +106,7 @@ func (t *table) joinAlone(ctx context.Context, l *Load, next Stream, written fun
 	t.sealOthers(key{l.Table.Epoch, l.Table.SchemaVersion, false}, l.Table.Ordered())
 	o := t.newOpening(l.Table, false)
 	o.waiters, o.loads, o.reason, o.sealedAt = 1, 1, SealBytes, time.Now()
-	o.seen.put(l.id(), place{group: o.number})
+	o.seen.put(l.id(), o.number, 0)
 	token, final, parts, beginBy := l.Token, l.Final, l.Parts, l.BeginBy
 	firstID := l.FirstAutoID
 	t.m.wg.Go(func() {

@@ -57,7 +57,7 @@ func (t *table) draftAlone(l *Load) *group {
 	b.group = t.newDraft(l.Table, madeFSM)
 	b.first = now
 	b.draft.AddAutoID(l.FirstAutoID)
-	b.seen.put(l.id(), place{group: b.number})
+	b.seen.put(l.id(), b.number, 0)
 	b.tokens.addParts(l.Parts, 0)
 	t.commits.spend(now, t.m.autoPause(t.id), SealAuto)
 	t.m.wg.Go(b.runAtOnce)

@@ -64,7 +64,7 @@ func (p *parked) inspect() (unsound wal.Reason, detail, err error) {
 		p.first, p.due = time.UnixMilli(h.CreatedMs), p.since
 	}
 	for id, n := range seen {
-		p.seen.put(id, place{p.number, n})
+		p.seen.put(id, p.number, n)
 	}
 	p.lost = cmp.Or(p.lost, h.Lost())
 	// A file that is quarantined as damaged is inspected again if that fails.

@@ -261,7 +261,7 @@ func TestFindingARequest(t *testing.T) {
 	for range 2 {
 		r := newRequests()
 		r.groups = []*group{{}}
-		r.put(id, place{})
+		r.put(id, 0, 0)
 		r.loads[other] = entry{}
 		tb.seen = append(tb.seen, r)
 	}

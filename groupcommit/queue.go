@@ -118,7 +118,7 @@ func (q *queue) append(l *Load, now time.Time) (*wal.Pending, error) {
 		}
 		return nil, err
 	}
-	q.seen.put(l.id(), place{q.number, l.Rows})
+	q.seen.put(l.id(), q.number, l.Rows)
 	q.tokens.add(l.Token, before, l.Rows)
 	q.tokens.addParts(l.Parts, before)
 	q.rows += int64(l.Rows)

@@ -15,7 +15,7 @@ import (
 type requests struct {
 	// loads holds no pointers, so that the garbage collector does not go through it.
 	loads map[[16]byte]entry
-	// groups are those that places name; nil are those that were released.
+	// groups are those that entries name; nil are those that were released.
 	groups []*group
 	left   int
 	begun  time.Time
@@ -25,15 +25,8 @@ type requests struct {
 	bits []uint64
 }
 
-// place says which group took a load, and how many rows it has; 0 if it has all of
-// the group's.
-type place struct {
-	group int
-	rows  int
-}
-
-// entry is a place as it is kept. A token is kept by its key, so that other rows
-// under the same one are found too, and has its sum here.
+// entry says which group took a load, and how many rows it has; 0 if it has all of the group's.
+// A token is kept by its key, so that other rows under the same one are found too, and has its sum here.
 type entry struct {
 	group, rows int32
 	sum         uint32
@@ -101,12 +94,12 @@ func (r *requests) find(id [16]byte) (*group, entry) {
 }
 
 // put notes a load of the group; one without an id is nobody's repeat.
-func (r *requests) put(id [16]byte, p place) {
+func (r *requests) put(id [16]byte, group, rows int) {
 	if id == [16]byte{} {
 		return
 	}
 	id, sum := split(id)
-	r.loads[id] = entry{int32(p.group), int32(p.rows), sum}
+	r.loads[id] = entry{int32(group), int32(rows), sum}
 	if len(r.loads)*bitsForID > len(r.bits)*64 {
 		// A bit that was set is set in every part of the new length, so no id has
 		// to be looked at; that some bits tell too little then costs a lookup in

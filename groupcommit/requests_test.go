@@ -26,7 +26,7 @@ func TestRequests(t *testing.T) {
 	var ids [][16]byte
 	for n := range 50_000 {
 		id := draw()
-		r.put(id, place{g.number, n + 1})
+		r.put(id, g.number, n+1)
 		ids = append(ids, id)
 		if n&(n-1) != 0 {
 			continue
@@ -51,7 +51,7 @@ func TestRequests(t *testing.T) {
 	if looks > others/3 {
 		t.Errorf("%d of %d ids that are not there need a lookup in the map", looks, others)
 	}
-	r.put(ids[7], place{g.number, 99})
+	r.put(ids[7], g.number, 99)
 	if _, e := r.find(ids[7]); e.rows != 99 || len(r.loads) != len(ids) {
 		t.Errorf("after a second put: %d rows, %d ids", e.rows, len(r.loads))
 	}
@@ -66,7 +66,7 @@ func TestSharedRequests(t *testing.T) {
 		id := func(i int) [16]byte { return [16]byte{byte(i + 1)} }
 		for i := range 100 {
 			g := table.newGroup(testTable(1), true, "")
-			g.seen.put(id(i), place{g.number, i})
+			g.seen.put(id(i), g.number, i)
 			groups = append(groups, g)
 			time.Sleep(sharedFor / 30)
 		}

@@ -187,8 +187,8 @@ func TestAFailedWitnessFailsNoLoad(t *testing.T) {
 				if next := a.mustAck(tb, 2); c.txn(next.TxnID).Witness() != c.holders[2].id {
 					t.Errorf("the next group has %+v", c.txn(next.TxnID).Group)
 				}
-				if n := a.Counters().WitnessFailures.Load(); n != 1 || a.wals.Counters().Failures != 0 {
-					t.Errorf("%d witnesses failed, and %d files", n, a.wals.Counters().Failures)
+				if n := a.Counters().WitnessFailures.Load(); n != 1 || a.wals.Counters().Failures.Load() != 0 {
+					t.Errorf("%d witnesses failed, and %d files", n, a.wals.Counters().Failures.Load())
 				}
 				if blamed := a.logged("cannot write a WAL file, committing its group from memory"); blamed != nil {
 					t.Errorf("the origin blames its own disk: %v", blamed)

@@ -180,10 +180,10 @@ func (m *Metrics) pinned(ch chan<- prometheus.Metric) {
 // Collect implements prometheus.Collector.
 func (m *Metrics) Collect(ch chan<- prometheus.Metric) {
 	w := m.wals.Counters()
-	walFsyncs.Send(ch, float64(w.Frames))
-	walRecords.Send(ch, float64(w.Records))
-	walBytes.Send(ch, float64(w.Bytes))
-	walFailures.Send(ch, float64(w.Failures))
+	walFsyncs.Send(ch, float64(w.Frames.Load()))
+	walRecords.Send(ch, float64(w.Records.Load()))
+	walBytes.Send(ch, float64(w.Bytes.Load()))
+	walFailures.Send(ch, float64(w.Failures.Load()))
 	total := 0
 	for table, n := range m.wals.Counts() {
 		total += n

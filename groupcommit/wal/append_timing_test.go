@@ -38,8 +38,8 @@ func BenchmarkAppend(b *testing.B) {
 			}
 			b.StopTimer()
 			n := m.Counters()
-			b.ReportMetric(float64(n.Frames)/float64(n.Records), "fsyncs/op")
-			b.ReportMetric(float64(n.Records)/b.Elapsed().Seconds(), "loads/s")
+			b.ReportMetric(float64(n.Frames.Load())/float64(n.Records.Load()), "fsyncs/op")
+			b.ReportMetric(float64(n.Records.Load())/b.Elapsed().Seconds(), "loads/s")
 			if err := w.Close(); err != nil {
 				b.Fatal(err)
 			}

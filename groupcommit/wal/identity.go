@@ -157,12 +157,8 @@ func (d *dir) identify(opts Options) error {
 }
 
 func readIdentity(fs vfs.FS, dir string) (identity, error) {
-	f, err := fs.Open(fs.PathJoin(dir, identityFile))
+	b, err := fsutil.ReadFile(fs, fs.PathJoin(dir, identityFile))
 	if err != nil {
-		return identity{}, err
-	}
-	b, err := io.ReadAll(io.LimitReader(f, 4096))
-	if err := errors.Join(err, f.Close()); err != nil {
 		return identity{}, err
 	}
 	text, sum, ok := strings.Cut(string(b), "crc32c ")

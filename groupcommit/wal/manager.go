@@ -47,7 +47,7 @@ type Manager struct {
 	opts     Options
 	log      *slog.Logger
 	nextDir  atomic.Uint64 // rotates among the directories with room
-	counters counters
+	counters Counters
 
 	mu sync.Mutex
 	// files are the files in place: created and not removed, or found by Scan.
@@ -74,23 +74,16 @@ func (f *openFile) grow(d *dir, n int64) {
 	}
 }
 
-type counters struct {
-	frames, records, bytes, failures atomic.Int64
-}
-
 // Counters are totals since the start of the process.
 type Counters struct {
 	// Frames is also the number of fsyncs.
-	Frames, Records, Bytes int64
+	Frames, Records, Bytes atomic.Int64
 	// Failures are files that died of a write or fsync error.
-	Failures int64
+	Failures atomic.Int64
 }
 
-// Counters returns the totals.
-func (m *Manager) Counters() Counters {
-	c := &m.counters
-	return Counters{Frames: c.frames.Load(), Records: c.records.Load(), Bytes: c.bytes.Load(), Failures: c.failures.Load()}
-}
+// Counters returns the totals; the pointer may be kept.
+func (m *Manager) Counters() *Counters { return &m.counters }
 
 // Open opens the directories, makes those that do not exist, and gives an
 // identity to those that have no intact one (whether a new identity may be

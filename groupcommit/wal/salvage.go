@@ -108,9 +108,7 @@ func Salvage(fs vfs.FS, path string) (to string, err error) {
 		h.Facts = append(h.Facts, Fact{lostFact, fmt.Sprintf("%d loads of %d rows, as far as the damaged part of the WAL can be read", lost, rows)})
 	}
 	var salt [8]byte
-	if _, err := rand.Read(salt[:]); err != nil {
-		return "", fmt.Errorf("cannot draw a salt: %w", err)
-	}
+	rand.Read(salt[:])
 	h.Salt, h.TxnID, h.OwnerEpoch = binary.LittleEndian.Uint64(salt[:]), 0, 0
 	name := func(reason Reason) string {
 		return fs.PathJoin(tmp, fmt.Sprintf("%d_%d_%s.%d.%s", h.DBID, h.TableID, h.FileName(), time.Now().Unix(), reason))

@@ -291,10 +291,7 @@ func (m *Manager) Groups(ctx context.Context) ([]string, error) {
 	}
 	var labels []string
 	for _, f := range files {
-		if f.Foreign {
-			continue
-		}
-		if err := m.empty(f.Path); err == nil {
+		if !f.Foreign && !m.isEmptied(f.Path) {
 			labels = append(labels, f.Label)
 		}
 	}
@@ -308,19 +305,14 @@ func (m *Manager) Groups(ctx context.Context) ([]string, error) {
 	return labels, err
 }
 
-// empty says why a file holds nothing of what its group acknowledged, nil if it may.
-func (m *Manager) empty(path string) error {
+// isEmptied reports whether a file surely holds nothing of what its group acknowledged.
+func (m *Manager) isEmptied(path string) bool {
 	r, _, err := m.OpenReader(path)
-	if errors.Is(err, ErrNoHeader) {
-		return err
-	}
 	if err != nil {
-		return nil //nolint:nilerr // it cannot be read now, or is damaged
+		return errors.Is(err, ErrNoHeader) // or else it cannot be read now, or is damaged
 	}
 	defer r.Close()
 	_, err = r.Next()
-	if torn, ok := errors.AsType[*TornError](err); ok && torn.Cut {
-		return err
-	}
-	return nil
+	torn, ok := errors.AsType[*TornError](err)
+	return ok && torn.Cut
 }

@@ -106,13 +106,10 @@ func (d *dir) space() DirSpace {
 	return DirSpace{Path: d.path, Limit: d.room.Load(), Used: d.used.Load(), Available: available}
 }
 
-// fits says whether n more bytes are within the limit. Callers add to used at
-// once, so bytes that are not yet written are already reserved.
-func (d *dir) fits(n int64) bool { return n <= d.available() }
-
-// admits is fits for a file of this backend, or for a copy: those may take half of the room.
+// admits says whether n more bytes are within the limit, of which copies may take half. Callers add
+// to used at once, so bytes that are not yet written are already reserved.
 func (d *dir) admits(n int64, isCopy bool) bool {
-	return d.fits(n) && (!isCopy || d.copies.Load()+n <= d.room.Load()/2)
+	return n <= d.available() && (!isCopy || d.copies.Load()+n <= d.room.Load()/2)
 }
 
 func (d *dir) available() int64 {

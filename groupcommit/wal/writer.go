@@ -245,9 +245,9 @@ func (w *Writer) write(p *Pending) {
 	}
 	if !w.isCopy() {
 		w.gatherer.Done(int(p.n))
-		w.m.counters.frames.Add(1)
-		w.m.counters.records.Add(p.n)
-		w.m.counters.bytes.Add(n)
+		w.m.counters.Frames.Add(1)
+		w.m.counters.Records.Add(p.n)
+		w.m.counters.Bytes.Add(n)
 	}
 	w.finish(p)
 }
@@ -328,7 +328,7 @@ func (w *Writer) padded(buf *buffer.Buffer) []byte {
 // die answers everybody who waits; their records may or may not be in the file.
 func (w *Writer) die(p *Pending, err error) {
 	if !errors.Is(err, ErrMirror) {
-		w.m.counters.failures.Add(1)
+		w.m.counters.Failures.Add(1)
 	}
 	if !errors.Is(err, ErrMirror) && !errors.Is(err, ErrDamaged) { // those are another backend's faults
 		w.dir.fail(err)

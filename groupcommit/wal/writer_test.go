@@ -88,7 +88,7 @@ func TestConcurrentAppends(t *testing.T) {
 			t.Fatalf("record %+v", r)
 		}
 	}
-	if c := m.Counters(); len(seen) != n || c.Records != n || c.Frames != syncs.Load() {
+	if c := m.Counters(); len(seen) != n || c.Records.Load() != n || c.Frames.Load() != syncs.Load() {
 		t.Fatalf("%d ids, %+v, %d fsyncs", len(seen), c, syncs.Load())
 	}
 }
@@ -151,7 +151,7 @@ func TestDeadAfterError(t *testing.T) {
 		if got := len(readFile(t, mem, w.Path())); got != size {
 			t.Fatalf("file grew from %d to %d after the error", size, got)
 		}
-		if m.Counters().Failures != 1 {
+		if m.Counters().Failures.Load() != 1 {
 			t.Fatalf("%+v", m.Counters())
 		}
 	}
@@ -261,12 +261,12 @@ func TestOneFrameForThoseWhoWait(t *testing.T) {
 				pending = append(pending, p)
 			}
 			synctest.Wait()
-			if n := m.Counters(); n.Frames != 0 {
-				t.Errorf("%s: %d frames before it", c.name, n.Frames)
+			if n := m.Counters(); n.Frames.Load() != 0 {
+				t.Errorf("%s: %d frames before it", c.name, n.Frames.Load())
 			}
 			c.let(w, pending[0])
 			synctest.Wait()
-			if n := m.Counters(); n.Frames != 1 || n.Records != 3 {
+			if n := m.Counters(); n.Frames.Load() != 1 || n.Records.Load() != 3 {
 				t.Errorf("%s: %+v", c.name, n)
 			}
 			for i, p := range pending {
