@@ -36,7 +36,7 @@ var (
 )
 
 // bulkProbe answers the requests that shippers send before and after their documents.
-func bulkProbe(r *http.Request) *bepb.DirectReply {
+func bulkProbe(_ *Node, _ string, r *http.Request) *bepb.DirectReply {
 	index, words := bulkPath(r)
 	fact := bulkFacts[words[0]]
 	if fact == nil && len(words) > 1 {

@@ -31,11 +31,11 @@ var influxRoutes = []Route{
 	}, protocol: influxProtocol, describe: influxWrite("bucket")},
 	{Doc: route.Doc{Pattern: "POST /write", Does: "Stores Influx lines in the database that the parameter `db` names."}, protocol: influxProtocol, describe: influxWrite("db")},
 	{Doc: route.Doc{Pattern: "GET /ping", Does: "InfluxDB's ping: answers with status 204."}, protocol: influxProtocol, probe: influxPing},
-	{Doc: route.Doc{Pattern: "GET /health", Does: "InfluxDB's health check: answers `pass`, or `fail` with status 503 while the node is not ready."}, protocol: influxProtocol, ask: influxHealth},
+	{Doc: route.Doc{Pattern: "GET /health", Does: "InfluxDB's health check: answers `pass`, or `fail` with status 503 while the node is not ready."}, protocol: influxProtocol, probe: influxHealth},
 	{Doc: route.Doc{
 		Pattern: "/query",
 		Does:    "Answers InfluxQL's `SHOW DATABASES`. Accepts `CREATE DATABASE`, which some clients send first, but the database is created only by the first write. Other statements are refused.",
-	}, protocol: influxProtocol, ask: influxQuery},
+	}, protocol: influxProtocol, probe: influxQuery},
 }
 
 // precisions are the units of timestamps, by their names in both versions of the API.
@@ -87,7 +87,7 @@ func influxFailure(_ *bepb.DirectHead, status int, text string) *bepb.DirectRepl
 	return jsonReply(status, object{"code": cmp.Or(influxCodes[status], "invalid"), "message": text, "error": text})
 }
 
-func influxPing(*http.Request) *bepb.DirectReply {
+func influxPing(*Node, string, *http.Request) *bepb.DirectReply {
 	return &bepb.DirectReply{Status: http.StatusNoContent}
 }
 

@@ -14,10 +14,9 @@ type Route struct {
 	route.Doc
 	protocol *Protocol
 	// A route either writes, and describe takes the database and the option from its request, or
-	// it is a probe, which touches nothing, or it asks the node.
+	// it is a probe, which stores nothing.
 	describe func(*http.Request, *bepb.DirectHead) error
-	probe    func(*http.Request) *bepb.DirectReply
-	ask      func(n *Node, user string, r *http.Request) *bepb.DirectReply
+	probe    func(n *Node, user string, r *http.Request) *bepb.DirectReply
 }
 
 // Routes are the paths of all protocols.

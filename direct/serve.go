@@ -101,10 +101,7 @@ func (rt *Route) Handler(n *Node) http.HandlerFunc {
 
 func (rt *Route) serve(ctx context.Context, n *Node, r *http.Request, h *bepb.DirectHead, body io.Reader) (*bepb.DirectReply, error) {
 	if rt.probe != nil {
-		return rt.probe(r), nil
-	}
-	if rt.ask != nil {
-		return rt.ask(n, h.User, r), nil
+		return rt.probe(n, h.User, r), nil
 	}
 	h.Option = valid(h.Option)
 	if ddl.CheckDatabaseName(h.Db) != nil {
