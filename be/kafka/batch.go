@@ -3,7 +3,6 @@ package kafka
 import (
 	"context"
 	"io"
-	"math"
 	"time"
 
 	"dorisgo/load"
@@ -38,10 +37,6 @@ type batch struct {
 	badRows *badrows.List
 	// unread says that the reader has failed.
 	unread bool
-}
-
-func newBatch(j *job, r *reader, turn *turn, due time.Time) *batch {
-	return &batch{job: j, reader: r, turn: turn, began: time.Now(), due: due, most: math.MaxInt64}
 }
 
 // next waits for more messages, which stay valid until the next call. The caller must load all of them. io.EOF ends the

@@ -3,6 +3,7 @@ package kafka
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -154,7 +155,7 @@ func (t *task) load(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		b := newBatch(t.job, t.reader, &t.turn, last.Add(interval(table)))
+		b := &batch{job: t.job, reader: t.reader, turn: &t.turn, began: time.Now(), due: last.Add(interval(table)), most: math.MaxInt64}
 		b.outdated = func() bool {
 			now, ok := t.s.Tables.Catalog.TableByID(table.ID)
 			return !ok || now.ModIndex != table.ModIndex

@@ -87,10 +87,13 @@ func (s *Server) fill(ctx context.Context, target *clone.Target, sourceID int64,
 	if err != nil {
 		return nil, err
 	}
-	in := &fetchReader{stream: stream}
-	plan, err := in.plan()
+	first, err := stream.Recv()
 	if err != nil {
-		return nil, err
+		return nil, doriserr.FromStatus(err)
+	}
+	plan, in := first.Plan, &fetchReader{stream: stream}
+	if plan == nil {
+		return nil, doriserr.New(doriserr.Corrupt, "a clone's stream does not start with its plan")
 	}
 	reply := &bepb.CloneTabletReply{Rowsets: int64(len(plan.Rowsets))}
 	for _, rs := range plan.Rowsets {
@@ -128,18 +131,6 @@ func (s *Server) removeEarlier(ctx context.Context, r storage.TabletReplica) err
 type fetchReader struct {
 	stream bepb.Backend_FetchTabletClient
 	rest   []byte
-}
-
-// plan is the first message.
-func (f *fetchReader) plan() (*bepb.FetchTabletPlan, error) {
-	chunk, err := f.stream.Recv()
-	if err != nil {
-		return nil, doriserr.FromStatus(err)
-	}
-	if chunk.Plan == nil {
-		return nil, doriserr.New(doriserr.Corrupt, "a clone's stream does not start with its plan")
-	}
-	return chunk.Plan, nil
 }
 
 // Read implements io.Reader.

@@ -198,13 +198,11 @@ func storeRowsets(ctx context.Context, e *storage.Engine, removeGone func(contex
 	for _, replica := range r.Replicas {
 		replicas[replica.TabletId] = replica
 	}
-	for _, rs := range r.Rowsets {
+	pending := make([]storage.PendingRowset, len(r.Rowsets))
+	for i, rs := range r.Rowsets {
 		if replicas[rs.TabletId] == nil {
 			return nil, doriserr.New(doriserr.Internal, "BUG: a rowset of tablet %d came without its replica", rs.TabletId)
 		}
-	}
-	pending := make([]storage.PendingRowset, len(r.Rowsets))
-	for i, rs := range r.Rowsets {
 		if len(rs.Id) != len(rowset.ID{}) {
 			return nil, doriserr.New(doriserr.Corrupt, "a rowset id has %d bytes, not %d", len(rs.Id), len(rowset.ID{}))
 		}

@@ -14,18 +14,9 @@ import (
 	"dorisgo/rpc/peer"
 )
 
-// checkTokenWait is how long a load waits to learn whether its token is known. Async loads continue
-// without a leader.
-const checkTokenWait = 500 * time.Millisecond
-
-// CheckToken is meta.State.CheckToken on the leader. Without an answer it returns zeros, which
+// CheckToken is meta.State.CheckToken on the leader. Without an answer in time it returns zeros, which
 // leaves the decision to the commit.
-func (s *Sink) CheckToken(ctx context.Context, tableID int64, t txn.Token) (stored *txn.Holder, beginBy int64, _ error) {
-	return s.CheckTokenWithin(ctx, tableID, t, checkTokenWait)
-}
-
-// CheckTokenWithin is CheckToken for a load that cannot do without the leader anyway.
-func (s *Sink) CheckTokenWithin(ctx context.Context, tableID int64, t txn.Token, wait time.Duration) (stored *txn.Holder, beginBy int64, _ error) {
+func (s *Sink) CheckToken(ctx context.Context, tableID int64, t txn.Token, wait time.Duration) (stored *txn.Holder, beginBy int64, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	reply, err := peer.Ask(ctx, s.leader, fepb.FrontendClient.CheckToken, &fepb.CheckTokenRequest{TableId: tableID, Key: t.Key, Sum: t.Sum})

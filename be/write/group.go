@@ -19,6 +19,10 @@ import (
 	"dorisgo/sql/partition"
 )
 
+// checkTokenWait is how long a load waits to learn whether its token is known. Async loads continue
+// without a leader.
+const checkTokenWait = 500 * time.Millisecond
+
 // GroupLoad is a load for group commit, whose bad rows have been filtered.
 type GroupLoad struct {
 	Table *meta.Table
@@ -111,7 +115,7 @@ func (w *Writer) commitInGroup(ctx context.Context, g *GroupLoad) (groupcommit.A
 	}
 	var beginBy int64
 	if g.Block != nil && g.Token.Key != 0 {
-		stored, by, err := w.Sink.CheckToken(ctx, g.Table.ID, g.Token.WithSum())
+		stored, by, err := w.Sink.CheckToken(ctx, g.Table.ID, g.Token.WithSum(), checkTokenWait)
 		if err != nil {
 			return groupcommit.Ack{}, err
 		}

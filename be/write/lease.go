@@ -177,7 +177,7 @@ func (c *change) take() bool { return !c.taken.Swap(true) }
 func (w *Writer) LeaseCommit(ctx context.Context, t *meta.Table, token txn.Token, compute Compute) (sink.Txn, error) {
 	if token.Key != 0 {
 		// A repeat that got past this check would find its own keys taken, and its commit would be refused.
-		stored, _, err := w.Sink.CheckTokenWithin(ctx, t.ID, token, roundWait)
+		stored, _, err := w.Sink.CheckToken(ctx, t.ID, token, roundWait)
 		if err != nil {
 			return sink.Txn{}, err
 		}

@@ -103,7 +103,7 @@ func (w *Writer) repeatedAtQuota(ctx context.Context, t *meta.Table, token Token
 		_, _ = w.Sink.AwaitEarlier(ctx, tx, w.Sink.VisibleWait)
 		w.abort(ctx, tx, err)
 	}
-	stored, _, _ := w.Sink.CheckToken(ctx, t.ID, token.WithSum())
+	stored, _, _ := w.Sink.CheckToken(ctx, t.ID, token.WithSum(), checkTokenWait)
 	return stored
 }
 
