@@ -2,6 +2,7 @@ package fe
 
 import (
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -63,21 +64,28 @@ var (
 	distrusted = MetricList.Counter("dorisgo_fe_distrusted_replicas_total", "replicas", "Replicas that were taken out of service and copied again, because their rows differed from the majority's.")
 )
 
-// steps are the times that the steps of commits take.
-type steps struct {
-	*prometheus.HistogramVec
+// timings are the metrics that are noted as things happen.
+type timings struct {
+	queries, failed atomic.Int64
+	queryTimes      prometheus.Summary
+	steps           *prometheus.HistogramVec
 	// logWrites has step log once more, in milliseconds.
-	logWrites prometheus.Observer
+	logWrites prometheus.Summary
 }
 
-func newSteps(logWrites prometheus.Observer) steps {
-	return steps{commitSteps.HistogramVec(0.00025, 2, 16), logWrites}
+func (t *timings) queried(took time.Duration, err error) {
+	t.queries.Add(1)
+	if err != nil {
+		t.failed.Add(1)
+		return
+	}
+	t.queryTimes.Observe(took.Seconds() * 1000)
 }
 
-func (s steps) observe(step string, took time.Duration) {
-	s.WithLabelValues(step).Observe(took.Seconds())
+func (t *timings) observeStep(step string, took time.Duration) {
+	t.steps.WithLabelValues(step).Observe(took.Seconds())
 	if step == "log" {
-		s.logWrites.Observe(took.Seconds() * 1000)
+		t.logWrites.Observe(took.Seconds() * 1000)
 	}
 }
 
@@ -109,6 +117,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	connections.Send(ch, float64(c.n.MySQL.Connections()))
 	failedLogins.Send(ch, float64(c.n.guard.Failures.Load()))
 	c.n.collectFlight(ch)
+	c.n.collectDoris(ch)
 	isLeader.Send(ch, number(c.n.Raft.IsLeader()))
 	appliedAt.Send(ch, float64(c.n.Raft.AppliedIndex()))
 	s := c.n.sched.Stats()
@@ -207,6 +216,6 @@ func (c collector) collectRoutineLoads(ch chan<- prometheus.Metric) {
 // Metrics serves /metrics, with or without the names that users have given.
 func (n *Node) Metrics(names bool) http.Handler {
 	reg := prometheus.NewRegistry()
-	reg.MustRegister(collector{n, names}, n.doris, n.s3.server, n.refusals.Counter, n.steps.HistogramVec, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	reg.MustRegister(collector{n, names}, n.s3.server, n.refusals.Counter, n.timings.steps, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return promhttp.HandlerFor(reg, promhttp.HandlerOpts{})
 }

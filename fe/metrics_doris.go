@@ -4,8 +4,6 @@ import (
 	"net"
 	"strconv"
 	"strings"
-	"sync/atomic"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -29,37 +27,13 @@ var (
 	topScore   = MetricList.Gauge("doris_fe_max_tablet_compaction_score", "rowsets", "The highest number of rowsets in any replica in the cluster.")
 )
 
-// dorisMetrics are those that Doris' own Grafana dashboard reads.
-type dorisMetrics struct {
-	n                     *Node
-	queries, failed       atomic.Int64
-	queryTimes, logWrites prometheus.Summary
-}
-
-func newDorisMetrics(n *Node) *dorisMetrics {
-	return &dorisMetrics{n: n, queryTimes: queryTimes.Quantiles(), logWrites: logTimes.Quantiles()}
-}
-
-func (d *dorisMetrics) queried(took time.Duration, err error) {
-	d.queries.Add(1)
-	if err != nil {
-		d.failed.Add(1)
-		return
-	}
-	d.queryTimes.Observe(took.Seconds() * 1000)
-}
-
-// Describe implements prometheus.Collector: the metrics depend on the backends.
-func (*dorisMetrics) Describe(chan<- *prometheus.Desc) {}
-
-// Collect implements prometheus.Collector.
-func (d *dorisMetrics) Collect(ch chan<- prometheus.Metric) {
-	n := d.n
-	d.queryTimes.Collect(ch)
-	d.logWrites.Collect(ch)
+// collectDoris sends the metrics that Doris' own Grafana dashboard reads.
+func (n *Node) collectDoris(ch chan<- prometheus.Metric) {
+	n.timings.queryTimes.Collect(ch)
+	n.timings.logWrites.Collect(ch)
 	requests.Send(ch, float64(n.MySQL.Commands()))
-	queries.Send(ch, float64(d.queries.Load()))
-	queryErrs.Send(ch, float64(d.failed.Load()))
+	queries.Send(ch, float64(n.timings.queries.Load()))
+	queryErrs.Send(ch, float64(n.timings.failed.Load()))
 	journalID.Send(ch, float64(n.Raft.AppliedIndex()))
 	scheduled.Send(ch, float64(n.sched.Stats().Running))
 	images := 0.0
@@ -78,21 +52,21 @@ func (d *dorisMetrics) Collect(ch chan<- prometheus.Metric) {
 		txnStatus.Send(ch, float64(count), strings.ToLower(state.String()))
 	}
 	if n.Raft.IsLeader() {
-		d.nodes(ch)
+		n.collectNodes(ch)
 	}
 }
 
-func (d *dorisMetrics) nodes(ch chan<- prometheus.Metric) {
+func (n *Node) collectNodes(ch chan<- prometheus.Metric) {
 	var frontends int
 	var backends []*meta.Backend
 	var tables []*meta.Table
-	d.n.Raft.View(func(st *meta.State) { frontends, backends, tables = len(st.Frontends()), st.Backends(), st.Tables(0) })
+	n.Raft.View(func(st *meta.State) { frontends, backends, tables = len(st.Frontends()), st.Backends(), st.Tables(0) })
 	held, most := map[int64]float64{}, map[int64]float64{}
 	for _, t := range tables {
 		for _, p := range t.Partitions {
 			for _, tablet := range p.Tablets {
 				for _, r := range tablet.Replicas {
-					report, _ := d.n.Reports.Replica(r.BackendID, tablet.ID, r.ID)
+					report, _ := n.Reports.Replica(r.BackendID, tablet.ID, r.ID)
 					held[r.BackendID]++
 					most[r.BackendID] = max(most[r.BackendID], float64(report.GetVersions()))
 				}

@@ -150,8 +150,7 @@ type Node struct {
 	members      atomic.Pointer[member.Members]
 	txns         *txnmgr.Manager
 	sched        *tabletsched.Scheduler
-	steps        steps
-	doris        *dorisMetrics
+	timings      *timings
 	autoTables   *autotable.Maker
 	refusals     *direct.Refusals
 	tinyWrites   atomic.Pointer[backendTurn]
@@ -321,10 +320,9 @@ func (n *Node) wire(members *member.Members) {
 	n.Backends.Health = n.healthOf
 	n.Reports = reports.New(n.Raft)
 	n.Reports.MayRunJob = func(b *meta.Backend) bool { return n.router.Health().MayRunJob(b) }
-	n.doris = newDorisMetrics(n)
-	n.steps = newSteps(n.doris.logWrites)
+	n.timings = &timings{queryTimes: queryTimes.Quantiles(), steps: commitSteps.HistogramVec(0.00025, 2, 16), logWrites: logTimes.Quantiles()}
 	n.txns = txnmgr.New(txnmgr.Config{
-		Node: n.Raft, Orders: n.Backends, Seal: n.Backends.Seal, Zone: cfg.Site.GetZone(), Memory: cmp.Or(cfg.TxnMemory, machine.Memory()/4), Logger: n.log, Observe: n.steps.observe,
+		Node: n.Raft, Orders: n.Backends, Seal: n.Backends.Seal, Zone: cfg.Site.GetZone(), Memory: cmp.Or(cfg.TxnMemory, machine.Memory()/4), Logger: n.log, Observe: n.timings.observeStep,
 		ProposeAndBegin: n.Raft.ProposeAndBegin,
 	})
 	hours := cfg.CheckHours
@@ -400,7 +398,7 @@ func (n *Node) wire(members *member.Members) {
 	n.guard = &priv.Guard{User: func(name string) *meta.User { return n.catalog.Snapshot().User(name) }, Report: n.reportLogin, Rules: cfg.Origins, ToolFlags: toolFlags(cfg.MySQL), Logger: n.log}
 	n.Exec = exec.New(exec.Config{
 		Catalog: n.catalog, Cluster: n.facts, Dispatch: n.dispatch, Show: n.show, Admin: n.Admin,
-		IDs: ids, Locks: n.locks, Guard: n.guard, Limits: cfg.Limits, Audit: cfg.Audit, Queried: n.doris.queried, Logger: n.log,
+		IDs: ids, Locks: n.locks, Guard: n.guard, Limits: cfg.Limits, Audit: cfg.Audit, Queried: n.timings.queried, Logger: n.log,
 	})
 	cfg.Protocol.Number, cfg.Protocol.Version, cfg.Protocol.Allowance = n.number, n.catalog.Version, n.Exec.Allowance
 	n.readiness = &readiness{leaderless: n.Raft.Leaderless, waits: n.waits, missing: n.missing, unfit: n.fitness.Unfit}
