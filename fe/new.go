@@ -191,8 +191,8 @@ func protocol(c *conf.FE, at Place, authority *trust.Authority) (mysql.Options, 
 const onlyByCert = "ssl_force_client_auth demands a certificate, which the HTTP port does not check"
 
 // newHTTP makes the HTTP server by its keys.
-func newHTTP(c *conf.FE, authority *trust.Authority, log *slog.Logger) func(*Node) (http.Handler, error) {
-	return func(n *Node) (http.Handler, error) {
+func newHTTP(c *conf.FE, authority *trust.Authority, log *slog.Logger) func(*Node) http.Handler {
+	return func(n *Node) http.Handler {
 		o := fehttp.Options{
 			Frontend: n.HTTPFrontend(), Sessions: n.MySQL, Host: n.cfg.Host, HTTPSPort: tcp.Port(n.cfg.HTTPS),
 			Authority: authority.PEM, DialBackend: forward.Dialer(n.cfg.Pool, func() []*meta.Backend { return meta.Read(n.Raft, (*meta.State).Backends) }),
@@ -226,7 +226,7 @@ func newHTTP(c *conf.FE, authority *trust.Authority, log *slog.Logger) func(*Nod
 		var s *fehttp.Server
 		o.Iceberg = n.startIceberg(closed, func(r *http.Request, g s3serve.Grant) (s3serve.Access, error) { return s.S3Access(r, g) })
 		s = fehttp.New(o)
-		return s, nil
+		return s
 	}
 }
 

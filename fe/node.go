@@ -123,7 +123,7 @@ type Config struct {
 	// ProbedFS stands in for the disk if Raft.InMemory is set; nil is one that is never slow.
 	ProbedFS vfs.FS
 	// NewHTTP makes the HTTP handler over the node.
-	NewHTTP func(n *Node) (http.Handler, error)
+	NewHTTP func(n *Node) http.Handler
 }
 
 // Node is one incarnation of a frontend.
@@ -244,9 +244,7 @@ func (n *Node) start(ctx context.Context) (err error) {
 	// The others ask for this frontend while it looks for a cluster. Clients learn at once
 	// that they have to go elsewhere.
 	n.run("gRPC", func() error { return n.grpc.Serve(n.cfg.RPC) })
-	if err := n.openHTTP(); err != nil {
-		return err
-	}
+	n.openHTTP()
 	n.run("MySQL", func() error { return n.MySQL.Serve(n.cfg.MySQL) })
 	if n.Flight != nil {
 		n.run("Arrow Flight SQL", func() error { return n.Flight.Serve(n.cfg.Flight) })
@@ -544,20 +542,14 @@ func (n *Node) serveHTTP() {
 }
 
 // openHTTP answers clients, but only with refusals until this FE belongs to its cluster.
-func (n *Node) openHTTP() error {
+func (n *Node) openHTTP() {
 	n.front.Ask(func() error {
 		_, err := frontend{n}.Health(n.ctx)
 		return err
 	})
-	if n.cfg.NewHTTP == nil {
-		return nil
+	if n.cfg.NewHTTP != nil {
+		n.front.Open(n.onceJoined(n.cfg.NewHTTP(n)))
 	}
-	h, err := n.cfg.NewHTTP(n)
-	if err != nil {
-		return err
-	}
-	n.front.Open(n.onceJoined(h))
-	return nil
 }
 
 // notJoined has the fields of an API's reply and those of a Stream Load's, because clients parse
