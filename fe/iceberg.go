@@ -18,7 +18,7 @@ const askTime = 20 * time.Second
 
 // startIceberg starts the Iceberg catalog. Unless closed is empty, it refuses every request for that reason.
 func (n *Node) startIceberg(closed string, access func(*http.Request, s3serve.Grant) (s3serve.Access, error)) *feiceberg.Catalog {
-	n.iceberg = feiceberg.New(feiceberg.Config{
+	catalog := feiceberg.New(feiceberg.Config{
 		Catalog: n.catalog, Guard: n.guard, Files: n.dispatch, Node: s3serve.FrontendNode(n.Raft.ID()), Secrets: n.cfg.Pool.Self().TicketKeys,
 		Host: n.cfg.Host, Access: access, AskOthers: n.askOthers, FromOther: fehttp.IsDelegated, Audit: n.cfg.Audit, Logins: n.audit, Logger: n.log,
 		Admit: func(r *http.Request) error {
@@ -31,9 +31,9 @@ func (n *Node) startIceberg(closed string, access func(*http.Request, s3serve.Gr
 			return n.readiness.open()
 		},
 	})
-	n.s3.own.store.Store(n.iceberg)
-	n.wg.Go(func() { n.iceberg.Run(n.ctx) })
-	return n.iceberg
+	n.iceberg.Store(catalog)
+	n.wg.Go(func() { catalog.Run(n.ctx) })
+	return catalog
 }
 
 // askOthers returns the first success with which another live frontend answers a request, or nil.

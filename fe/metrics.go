@@ -159,8 +159,8 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	badRows.Send(ch, float64(c.n.Exec.BadRows.Kept.Load()), "kept")
 	badRows.Send(ch, float64(c.n.Exec.BadRows.Omitted.Load()), "omitted")
 	unconverted.Send(ch, float64(c.n.Exec.Unconverted.Load()))
-	if c.n.iceberg != nil {
-		s := c.n.iceberg.Stats()
+	if catalog := c.n.iceberg.Load(); catalog != nil {
+		s := catalog.Stats()
 		icebergRequests.Send(ch, float64(s.Served), "served")
 		icebergRequests.Send(ch, float64(s.Refused), "refused")
 		icebergRequests.Send(ch, float64(s.Failed), "failed")
@@ -216,6 +216,6 @@ func (c collector) collectRoutineLoads(ch chan<- prometheus.Metric) {
 // Metrics serves /metrics, with or without the names that users have given.
 func (n *Node) Metrics(names bool) http.Handler {
 	reg := prometheus.NewRegistry()
-	reg.MustRegister(collector{n, names}, n.s3.server, n.refusals.Counter, n.timings.steps, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	reg.MustRegister(collector{n, names}, n.s3, n.refusals.Counter, n.timings.steps, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return promhttp.HandlerFor(reg, promhttp.HandlerOpts{})
 }

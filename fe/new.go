@@ -221,7 +221,7 @@ func newHTTP(c *conf.FE, authority *trust.Authority, log *slog.Logger) func(*Nod
 			closed = onlyByCert
 		}
 		if closed == "" { // otherwise the keys from before a restart would still read files here
-			o.S3, o.BackendRoutes = n.s3.server, n.backendRoutes
+			o.S3, o.BackendRoutes = n.s3, n.backendRoutes
 		}
 		var s *fehttp.Server
 		o.Iceberg = n.startIceberg(closed, func(r *http.Request, g s3serve.Grant) (s3serve.Access, error) { return s.S3Access(r, g) })

@@ -56,6 +56,7 @@ import (
 	"dorisgo/internal/httpport"
 	"dorisgo/internal/machine"
 	"dorisgo/internal/origin"
+	"dorisgo/internal/s3serve"
 	"dorisgo/internal/tcp"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
@@ -171,8 +172,8 @@ type Node struct {
 	nextFollower atomic.Uint64 // of the followers that are handed Stream Loads
 	readiness    *readiness
 	outage       *outage
-	s3           *objects
-	iceberg      *feiceberg.Catalog // from when HTTP opens
+	s3           *s3serve.Server
+	iceberg      atomic.Pointer[feiceberg.Catalog] // from when HTTP opens
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -359,7 +360,8 @@ func (n *Node) wire(members *member.Members) {
 	n.grpc = peer.NewServer(cfg.Pool.Self())
 	n.rpc.Offer(n.grpc, server{n.rpc, n})
 	members.Offer(n.grpc)
-	n.s3 = newObjects(n)
+	n.s3 = s3serve.New(s3serve.Options{Store: objects{n}, Catalog: keyCatalog{n.Raft}, Secrets: cfg.Pool.Self().TicketKeys, Refused: n.audit.Login, Logger: n.log})
+	s3serve.Offer(n.grpc, ownObjects{n})
 	n.facts = &cluster.Facts{
 		Catalog: n.catalog, ID: n.Raft.ID(), Host: cfg.Host, Members: members, Frontends: otherFrontends{n},
 		Reports: n.Reports, Repairs: n.sched, Checks: checks{n}, LowOnSpace: n.Raft.LowOnSpace, Full: n.router.Full, Metadata: n.capacity.Usage,
@@ -617,7 +619,7 @@ func (n *Node) StopClients(ctx context.Context) error {
 	if err := n.MySQL.Stop(ctx); err != nil {
 		errs = append(errs, fmt.Errorf("MySQL: %w", err))
 	}
-	n.s3.server.Stop()
+	n.s3.Stop()
 	if n.http != nil {
 		if err := n.http.Shutdown(ctx); err != nil {
 			errs = append(errs, fmt.Errorf("HTTP: %w", err), n.http.Close())

@@ -3,10 +3,8 @@ package fe
 import (
 	"context"
 	"io/fs"
-	"sync/atomic"
 
 	fehttp "dorisgo/fe/http"
-	feiceberg "dorisgo/fe/iceberg"
 	"dorisgo/internal/s3serve"
 	"dorisgo/meta"
 	"dorisgo/raftfsm"
@@ -14,23 +12,12 @@ import (
 )
 
 // objects are the S3 objects of the whole cluster, as this frontend serves them.
-type objects struct {
-	n      *Node
-	server *s3serve.Server
-	own    ownObjects
-}
-
-func newObjects(n *Node) *objects {
-	o := &objects{n: n}
-	o.server = s3serve.New(s3serve.Options{Store: o, Catalog: keyCatalog{n.Raft}, Secrets: n.cfg.Pool.Self().TicketKeys, Refused: n.audit.Login, Logger: n.log})
-	s3serve.Offer(n.grpc, &o.own)
-	return o
-}
+type objects struct{ n *Node }
 
 // Open implements s3serve.Store. A path names a node by its id, and only the catalog says where that is.
-func (o *objects) Open(ctx context.Context, p s3serve.Path) (s3serve.Object, error) {
+func (o objects) Open(ctx context.Context, p s3serve.Path) (s3serve.Object, error) {
 	if p.Node == s3serve.FrontendNode(o.n.Raft.ID()) {
-		return o.own.Open(ctx, p)
+		return ownObjects{o.n}.Open(ctx, p)
 	}
 	be, fe := o.owner(p)
 	if be == nil && fe == nil { // it may have joined a moment ago
@@ -48,7 +35,7 @@ func (o *objects) Open(ctx context.Context, p s3serve.Path) (s3serve.Object, err
 	return nil, fs.ErrNotExist
 }
 
-func (o *objects) owner(p s3serve.Path) (be *meta.Backend, fe *meta.Frontend) {
+func (o objects) owner(p s3serve.Path) (be *meta.Backend, fe *meta.Frontend) {
 	o.n.Raft.View(func(st *meta.State) {
 		if id, ok := p.Backend(); ok {
 			be = st.Backend(id)
@@ -60,13 +47,11 @@ func (o *objects) owner(p s3serve.Path) (be *meta.Backend, fe *meta.Frontend) {
 }
 
 // ownObjects is empty until there is a store: other frontends may ask before the HTTP port opens.
-type ownObjects struct {
-	store atomic.Pointer[feiceberg.Catalog]
-}
+type ownObjects struct{ n *Node }
 
 // Open implements s3serve.Store.
-func (o *ownObjects) Open(ctx context.Context, p s3serve.Path) (s3serve.Object, error) {
-	store := o.store.Load()
+func (o ownObjects) Open(ctx context.Context, p s3serve.Path) (s3serve.Object, error) {
+	store := o.n.iceberg.Load()
 	if store == nil {
 		return nil, fs.ErrNotExist
 	}
