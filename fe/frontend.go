@@ -7,7 +7,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"dorisgo/doriserr"
@@ -18,7 +17,6 @@ import (
 	"dorisgo/meta/priv"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
-	"dorisgo/value"
 )
 
 // frontend is what HTTP needs of the node.
@@ -320,52 +318,21 @@ func (f frontend) SetConfig(ctx context.Context, key, value string, persist bool
 }
 
 // Schema implements fehttp.Frontend.
-func (f frontend) Schema(ctx context.Context, db, table string) (fehttp.TableSchema, error) {
+func (f frontend) Schema(ctx context.Context, db, table string) (*meta.Table, error) {
 	if err := f.n.Raft.CatchUp(ctx, false); err != nil {
-		return fehttp.TableSchema{}, err
+		return nil, err
 	}
 	d, t := f.n.catalog.Relation(db, table)
 	if t != nil && t.View != nil {
-		return fehttp.TableSchema{}, meta.NotTable(db, t)
+		return nil, meta.NotTable(db, t)
 	}
 	if d == nil {
-		return fehttp.TableSchema{}, doriserr.New(doriserr.UnknownDatabase, "unknown database, database=%s", db)
+		return nil, doriserr.New(doriserr.UnknownDatabase, "unknown database, database=%s", db)
 	}
 	if t == nil {
-		return fehttp.TableSchema{}, doriserr.New(doriserr.UnknownTable, "unknown table, table=%s", table)
+		return nil, doriserr.New(doriserr.UnknownTable, "unknown table, table=%s", table)
 	}
-	s := fehttp.TableSchema{KeysType: map[meta.KeysType]string{meta.DuplicateKeys: "DUP_KEYS", meta.UniqueKeys: "UNIQUE_KEYS", meta.AggregateKeys: "AGG_KEYS"}[t.Keys]}
-	s.LightSchemaChange = t.Props.LightSchemaChange
-	for i := range t.Visible() {
-		s.Columns = append(s.Columns, schemaColumn(&t.Columns[i]))
-	}
-	return s, nil
-}
-
-// schemaColumn is a column with the name that its type has inside Doris. Connectors refuse
-// any other.
-func schemaColumn(c *meta.Column) fehttp.SchemaColumn {
-	name, _, _ := strings.Cut(strings.ReplaceAll(c.Type.String(), "<", "("), "(")
-	out := fehttp.SchemaColumn{Name: c.Name, Type: strings.ToUpper(name), Comment: c.Comment, AggregationType: c.Aggregation.String(), IsKey: c.Key, Nullable: c.Nullable}
-	switch c.Type.Kind {
-	case value.Date, value.DateTime, value.Time:
-		if !c.Type.ShowsOffset() {
-			out.Type += "V2"
-		}
-	case value.String:
-		out.Type = "STRING"
-	case value.Decimal:
-		switch p := c.Type.Precision; {
-		case p <= 9:
-			out.Type = "DECIMAL32"
-		case p <= 18:
-			out.Type = "DECIMAL64"
-		default:
-			out.Type = "DECIMAL128"
-		}
-		out.Precision, out.Scale = strconv.Itoa(int(c.Type.Precision)), strconv.Itoa(int(c.Type.Scale))
-	}
-	return out
+	return t, nil
 }
 
 // RowCount implements fehttp.Frontend.

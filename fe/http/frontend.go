@@ -72,8 +72,8 @@ type Frontend interface {
 	// SetConfig changes mutable FE keys.
 	SetConfig(ctx context.Context, key, value string, persist bool) error
 
-	// Schema describes a table's columns.
-	Schema(ctx context.Context, db, table string) (TableSchema, error)
+	// Schema is a table's current definition.
+	Schema(ctx context.Context, db, table string) (*meta.Table, error)
 
 	// Tablets are those that a user's plain scan of a table would read, by their ids.
 	Tablets(ctx context.Context, who priv.Who, table meta.Scope, sql string) (map[int64]TabletRoute, error)
@@ -153,20 +153,4 @@ type BackendInfo struct {
 	Host     string `json:"ip"`
 	HTTPPort int    `json:"http_port"`
 	Alive    bool   `json:"is_alive"`
-}
-
-// TableSchema is the reply of _schema.
-type TableSchema struct {
-	KeysType string
-	Columns  []SchemaColumn
-	// LightSchemaChange is the table's property.
-	LightSchemaChange bool
-}
-
-// SchemaColumn is one column of a TableSchema.
-type SchemaColumn struct {
-	Name, Type, Comment, AggregationType string
-	// Precision and Scale are a decimal's.
-	Precision, Scale string
-	IsKey, Nullable  bool
 }

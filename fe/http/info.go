@@ -10,6 +10,7 @@ import (
 	"dorisgo/internal/origin"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
+	"dorisgo/value"
 )
 
 func (s *Server) notFound(w http.ResponseWriter, _ *http.Request) {
@@ -213,30 +214,64 @@ func (s *Server) schema(w http.ResponseWriter, r *http.Request) {
 		fail(w, err)
 		return
 	}
-	type column struct {
-		Name        string `json:"name"`
-		Type        string `json:"type"`
-		Comment     string `json:"comment"`
-		Aggregation string `json:"aggregation_type"`
-		Key         any    `json:"is_key"`
-		Nullable    string `json:"is_nullable"`
-		Precision   string `json:"precision,omitempty"`
-		Scale       string `json:"scale,omitempty"`
-	}
-	columns := make([]column, len(t.Columns))
-	yesNo := map[bool]string{true: "Yes", false: "No"}
-	for i, c := range t.Columns {
-		columns[i] = column{c.Name, c.Type, c.Comment, c.AggregationType, c.IsKey, yesNo[c.Nullable], c.Precision, c.Scale}
+	columns := make([]schemaColumn, len(t.Visible()))
+	for i, c := range t.Visible() {
+		columns[i] = describeColumn(c)
 		// Without the catalog is_key stays a boolean, as docs/http.md shows it.
 		if r.Pattern == schemaInCatalog {
-			columns[i].Key = yesNo[c.IsKey]
+			columns[i].Key = yesNo[c.Key]
 		}
 	}
+	keysTypes := map[meta.KeysType]string{meta.DuplicateKeys: "DUP_KEYS", meta.UniqueKeys: "UNIQUE_KEYS", meta.AggregateKeys: "AGG_KEYS"}
 	ok(w, struct {
-		KeysType   string   `json:"keysType"`
-		Properties []column `json:"properties"`
-		Status     int      `json:"status"`
-	}{t.KeysType, columns, http.StatusOK})
+		KeysType   string         `json:"keysType"`
+		Properties []schemaColumn `json:"properties"`
+		Status     int            `json:"status"`
+	}{keysTypes[t.Keys], columns, http.StatusOK})
+}
+
+// schemaColumn is a column in the reply of _schema.
+type schemaColumn struct {
+	Name        string `json:"name"`
+	Type        string `json:"type"`
+	Comment     string `json:"comment"`
+	Aggregation string `json:"aggregation_type"`
+	Key         any    `json:"is_key"`
+	Nullable    string `json:"is_nullable"`
+	Precision   string `json:"precision,omitempty"`
+	Scale       string `json:"scale,omitempty"`
+}
+
+var yesNo = map[bool]string{true: "Yes", false: "No"}
+
+// describeColumn gives a column the name that its type has inside Doris. Connectors refuse any other.
+func describeColumn(c meta.Column) schemaColumn {
+	out := schemaColumn{Name: c.Name, Type: typeName(c.Type), Comment: c.Comment, Aggregation: c.Aggregation.String(), Key: c.Key, Nullable: yesNo[c.Nullable]}
+	switch c.Type.Kind {
+	case value.Date, value.DateTime, value.Time:
+		if !c.Type.ShowsOffset() {
+			out.Type += "V2"
+		}
+	case value.String:
+		out.Type = "STRING"
+	case value.Decimal:
+		switch p := c.Type.Precision; {
+		case p <= 9:
+			out.Type = "DECIMAL32"
+		case p <= 18:
+			out.Type = "DECIMAL64"
+		default:
+			out.Type = "DECIMAL128"
+		}
+		out.Precision, out.Scale = strconv.Itoa(int(c.Type.Precision)), strconv.Itoa(int(c.Type.Scale))
+	}
+	return out
+}
+
+// typeName is the name of a type without its parameters.
+func typeName(t value.Type) string {
+	name, _, _ := strings.Cut(strings.ReplaceAll(t.String(), "<", "("), "(")
+	return strings.ToUpper(name)
 }
 
 func (s *Server) count(w http.ResponseWriter, r *http.Request) {

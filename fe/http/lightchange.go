@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
+	"dorisgo/meta"
 )
 
 // changeBytes bounds a question about a schema change, which names one column.
@@ -32,13 +33,13 @@ func (s *Server) checkLightChange(w http.ResponseWriter, r *http.Request) error 
 		}
 	}
 	t, err := s.o.Frontend.Schema(r.Context(), r.PathValue("db"), r.PathValue("table"))
-	isKey := func(c SchemaColumn) bool { return c.IsKey && strings.EqualFold(c.Name, change.Column) }
+	isKey := func(c meta.Column) bool { return c.Key && strings.EqualFold(c.Name, change.Column) }
 	switch {
 	case err != nil:
 		return err
-	case !t.LightSchemaChange:
+	case !t.Props.LightSchemaChange:
 		return doriserr.New(doriserr.Analysis, "table %s disable light schema change", r.PathValue("table"))
-	case bool(change.Drop) && slices.ContainsFunc(t.Columns, isKey):
+	case bool(change.Drop) && slices.ContainsFunc(t.Visible(), isKey):
 		return doriserr.New(doriserr.Analysis, "Column %s is a key column, which no light schema change can drop", change.Column)
 	}
 	return nil

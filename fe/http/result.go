@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"strconv"
-	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -57,8 +56,8 @@ type execStatus struct {
 // Columns implements result.Writer.
 func (j *jsonResult) Columns(cols []result.Column) error {
 	for _, c := range cols {
-		name, _, _ := strings.Cut(strings.ReplaceAll(c.Type.String(), "<", "("), "(")
-		j.meta, j.types = append(j.meta, resultColumn{c.Name, strings.ToUpper(name)}), append(j.types, c.Type)
+		j.meta = append(j.meta, resultColumn{c.Name, typeName(c.Type)})
+		j.types = append(j.types, c.Type)
 	}
 	return nil
 }

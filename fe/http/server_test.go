@@ -25,6 +25,7 @@ import (
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 	"dorisgo/rpc/fepb"
+	"dorisgo/value"
 )
 
 // fakeFrontend knows table db.t3, user root without a password, and user u.
@@ -156,11 +157,13 @@ func (f *fakeFrontend) SetConfig(_ context.Context, key, value string, _ bool) e
 	return nil
 }
 
-func (f *fakeFrontend) Schema(_ context.Context, _, table string) (TableSchema, error) {
+func (f *fakeFrontend) Schema(_ context.Context, _, table string) (*meta.Table, error) {
 	if table == "none" {
-		return TableSchema{}, doriserr.New(doriserr.UnknownTable, "Unknown table 'none'")
+		return nil, doriserr.New(doriserr.UnknownTable, "Unknown table 'none'")
 	}
-	return TableSchema{"DUP_KEYS", []SchemaColumn{{Name: "id", Type: "INT", IsKey: true}}, table != "heavy"}, nil
+	t := &meta.Table{Keys: meta.DuplicateKeys, Columns: []meta.Column{{Name: "id", Type: value.Type{Kind: value.Int}, Key: true}}}
+	t.Props.LightSchemaChange = table != "heavy"
+	return t, nil
 }
 
 func (f *fakeFrontend) Tablets(_ context.Context, _ priv.Who, _ meta.Scope, sql string) (map[int64]TabletRoute, error) {
