@@ -10,6 +10,8 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/stats"
+
+	"dorisgo/internal/tcp"
 )
 
 // transport takes connections with and without TLS on one port, as the MySQL port does.
@@ -26,30 +28,14 @@ func newTransport(c *tls.Config) credentials.TransportCredentials {
 
 // ServerHandshake implements credentials.TransportCredentials. gRPC has set a deadline.
 func (t transport) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	const tlsHandshake = 0x16 // HTTP/2 begins with "PRI"
-	c := &peeked{Conn: raw, first: make([]byte, 1)}
-	if _, err := io.ReadFull(raw, c.first); err != nil {
+	c := &tcp.Begun{Conn: raw, Head: make([]byte, 1)}
+	if _, err := io.ReadFull(raw, c.Head); err != nil {
 		return nil, nil, err
 	}
-	if c.first[0] == tlsHandshake {
+	if c.Head[0] == tcp.TLSHandshake { // HTTP/2 begins with "PRI"
 		return t.TransportCredentials.ServerHandshake(c)
 	}
 	return insecure.NewCredentials().ServerHandshake(c)
-}
-
-// peeked is a connection whose first byte was read already.
-type peeked struct {
-	net.Conn
-	first []byte
-}
-
-func (c *peeked) Read(p []byte) (int, error) {
-	if len(c.first) == 0 {
-		return c.Conn.Read(p)
-	}
-	n := copy(p, c.first)
-	c.first = c.first[n:]
-	return n, nil
 }
 
 // link is a client's network connection.
