@@ -83,7 +83,7 @@ type move struct {
 func (p *planner) balance(tables []*meta.Table) (done bool) {
 	b := &balancer{planner: p, shifted: map[partitionOn]int64{}, moved: map[int64]bool{}, filled: map[int64]bool{}}
 	b.gather(tables)
-	m, unsized := p.in.Memory, slices.ContainsFunc(b.pieces, func(x piece) bool { return x.sizes == nil })
+	m, unsized := &p.in.Memory, slices.ContainsFunc(b.pieces, func(x piece) bool { return x.sizes == nil })
 	if !m.unsized {
 		m.unsizedMs = p.in.NowMs
 	}

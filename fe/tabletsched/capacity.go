@@ -25,7 +25,7 @@ type arrival struct{ bytes, seenMs int64 }
 
 // recallArrivals begins the plan's count of incoming bytes.
 func (p *planner) recallArrivals() {
-	m := p.in.Memory
+	m := &p.in.Memory
 	if m.arrivals == nil {
 		m.arrivals = map[Add]arrival{}
 	}
@@ -79,7 +79,7 @@ func (b *balancer) fits(to *meta.Backend, tablet *meta.Tablet) bool {
 
 // relieveAll moves replicas off the disks that are above the watermark. A small one would otherwise stay full, since it has the fewest bytes.
 func (b *balancer) relieveAll() {
-	m := b.in.Memory
+	m := &b.in.Memory
 	for _, be := range m.backends {
 		if b.in.NowMs >= m.reliefMs && be.InService() && b.in.Beats[be.ID].Full(b.in.Limits.HighWatermark) {
 			b.relieve(be.ID)

@@ -75,8 +75,8 @@ type Input struct {
 	DownSeen, EmptySeen map[int64]int64
 	// OutageSeen is when a zone was last seen without a live backend. Make brings it up to date too.
 	OutageSeen map[string]int64
-	// Memory may be nil. Make brings it up to date.
-	Memory *Memory
+	// Make brings Memory up to date.
+	Memory Memory
 }
 
 // Hole is the first version that a replica lacks, and when that was first seen.

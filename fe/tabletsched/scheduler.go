@@ -55,22 +55,15 @@ type Scheduler struct {
 	mu    sync.Mutex
 	busy  map[int64]Clone
 	fails map[int64]failure
-	// holes, down, bare and outages are Input.HoleSeen, DownSeen, EmptySeen and OutageSeen of the
-	// present term.
-	holes      map[int64]Hole
-	down, bare map[int64]int64
-	outages    map[string]int64
 	// writers have when tables last began a load, and asked when ADMIN REPAIR TABLE named partitions.
 	writers, asked map[int64]time.Time
 	stats          Stats
 	wake           chan struct{}
 	// calm is what the last plan was made of, if it had nothing to do or to wait for. seen is
-	// the index of the log at the last poll, unhealthy is from the last plan, and served and memory are those of Input. All belong to Lead.
+	// the index of the log at the last poll, and unhealthy is from the last plan. All belong to Lead.
 	calm      *basis
 	seen      uint64
 	unhealthy int
-	served    map[int64]int
-	memory    *Memory
 }
 
 // basis is all that a plan depends on while every replica on a live backend is complete.
@@ -243,14 +236,11 @@ func (s *Scheduler) Lead(ctx context.Context, term uint64) {
 		st.Unhealthy = -1
 		clear(s.asked) // the next leader may be told otherwise
 	})
-	s.mu.Lock()
-	s.holes, s.down, s.bare, s.outages, s.calm = nil, nil, nil, nil, nil
-	s.mu.Unlock()
-	s.memory = &Memory{}
-	defer func() { s.memory = nil }()
+	s.calm = nil
+	in := &Input{Report: s.cfg.Report} // carries what each plan of this term leaves to the next
 	ticks := time.Tick(s.cfg.Every)
 	for {
-		s.schedule(ctx, term, &wg)
+		s.schedule(ctx, term, in, &wg)
 		select {
 		case <-ctx.Done():
 			return
@@ -261,14 +251,13 @@ func (s *Scheduler) Lead(ctx context.Context, term uint64) {
 }
 
 // schedule plans and takes the steps; clones continue in goroutines of wg.
-func (s *Scheduler) schedule(ctx context.Context, term uint64, wg *sync.WaitGroup) {
-	in := &Input{Limits: s.cfg.Limits(), Beats: s.cfg.Beats(), Suspects: s.cfg.Router.Pinged(), Rest: map[int64]bool{}, Tries: map[int64]int{}, FailedMs: map[int64]int64{}}
-	in.Report, in.Memory = s.cfg.Report, s.memory
+func (s *Scheduler) schedule(ctx context.Context, term uint64, in *Input, wg *sync.WaitGroup) {
+	in.Limits, in.Beats, in.Suspects = s.cfg.Limits(), s.cfg.Beats(), s.cfg.Router.Pinged()
+	in.Rest, in.Tries, in.FailedMs = map[int64]bool{}, map[int64]int{}, map[int64]int64{}
 	now := time.Now()
 	s.mu.Lock()
 	in.Busy, in.NowMs = maps.Clone(s.busy), now.Sub(s.start).Milliseconds()
-	in.HoleSeen, in.DownSeen, in.EmptySeen, in.OutageSeen = s.holes, s.down, s.bare, s.outages
-	in.Writers, in.Asked, in.Served = recent(s.writers, writersLast), recent(s.asked, askedLasts), s.served
+	in.Writers, in.Asked = recent(s.writers, writersLast), recent(s.asked, askedLasts)
 	fails := maps.Clone(s.fails)
 	s.mu.Unlock()
 	in.Unheard = map[int64]bool{}
@@ -285,23 +274,19 @@ func (s *Scheduler) schedule(ctx context.Context, term uint64, wg *sync.WaitGrou
 	})
 	plan := s.plan(s.cfg.Node, in)
 	s.mu.Lock()
-	s.holes, s.down, s.bare, s.outages = in.HoleSeen, in.DownSeen, in.EmptySeen, in.OutageSeen
-	s.served = in.Served
 	if plan.Unhealthy == 0 {
 		clear(s.writers) // only loads that come during an outage suffer from it
 	}
 	maps.DeleteFunc(s.fails, func(id int64, _ failure) bool {
-		_, open := s.holes[id]
+		_, open := in.HoleSeen[id]
 		return !open
 	})
 	s.stats.Unhealthy = plan.Unhealthy
-	s.mu.Unlock()
 	for _, c := range plan.Clones {
-		s.mu.Lock()
 		s.busy[c.Replica.ID] = c
-		s.mu.Unlock()
 		wg.Go(func() { s.clone(ctx, term, c) })
 	}
+	s.mu.Unlock()
 	s.change(ctx, &plan)
 }
 

@@ -55,10 +55,7 @@ type share struct{ backend, replicas, bytes int64 }
 
 // recall prepares the Memory for a plan.
 func (p *planner) recall() {
-	if p.in.Memory == nil {
-		p.in.Memory = &Memory{}
-	}
-	m := p.in.Memory
+	m := &p.in.Memory
 	backends, period := p.s.Backends(), p.in.NowMs/surveyMs
 	if m.surveys == nil || m.period != period || !slices.Equal(m.backends, backends) {
 		m.surveys, m.backends = map[int64]*survey{}, backends
