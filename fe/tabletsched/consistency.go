@@ -1,12 +1,12 @@
 package tabletsched
 
 import (
-	"cmp"
 	"context"
 	"log/slog"
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"dorisgo/doriserr"
@@ -15,6 +15,15 @@ import (
 	"dorisgo/meta"
 	"dorisgo/router"
 	"dorisgo/rpc/bepb"
+)
+
+const (
+	// checkPause is the least pause between two comparisons; each pause is at least as long as the comparison took.
+	checkPause = 10 * time.Second
+	// checkAgain is how long it takes until a tablet has its turn again.
+	checkAgain = 7 * 24 * time.Hour
+	// checkTimeout bounds the comparison of one tablet.
+	checkTimeout = time.Hour
 )
 
 // CheckOrders are the calls of a Checker to a BE.
@@ -33,22 +42,16 @@ type CheckConfig struct {
 	// Hours are the local hours of the day from which and until which tablets are
 	// compared without being asked; none if they are equal.
 	Hours func() (start, end int)
-	// Every is the least pause between two comparisons, 10 s by default; each
-	// pause is at least as long as the comparison took. A tablet has its turn
-	// again after Again, 7 days by default.
-	Every, Again time.Duration
-	// Timeout bounds the comparison of one tablet, 1 h by default.
-	Timeout time.Duration
 }
 
 // Checker compares the rows of replicas. Replicas that differ from what most of
 // the tablet's replicas agree on are taken out of service, to be cloned again;
 // without such a majority there is only an alarm. It is safe for concurrent use.
 type Checker struct {
-	cfg CheckConfig
+	cfg  CheckConfig
+	term atomic.Uint64 // 0 while this FE does not lead
 
 	mu    sync.Mutex
-	term  uint64 // 0 while this FE does not lead
 	last  map[int64]Checked
 	stats CheckStats
 }
@@ -70,7 +73,6 @@ type CheckStats struct{ Tablets, Differ, Distrusted int64 }
 
 // NewChecker returns a Checker without duties.
 func NewChecker(cfg CheckConfig) *Checker {
-	cfg.Every, cfg.Again, cfg.Timeout = cmp.Or(cfg.Every, 10*time.Second), cmp.Or(cfg.Again, 7*24*time.Hour), cmp.Or(cfg.Timeout, time.Hour)
 	return &Checker{cfg: cfg, last: map[int64]Checked{}}
 }
 
@@ -91,21 +93,15 @@ func (c *Checker) Last(tabletID int64) (Checked, bool) {
 
 // Lead runs the duties until ctx, which lives as long as the term, ends.
 func (c *Checker) Lead(ctx context.Context, term uint64) {
-	c.setTerm(term)
-	defer c.setTerm(0)
-	for pause := c.cfg.Every; retry.Sleep(ctx, pause); {
+	c.term.Store(term)
+	defer c.term.Store(0)
+	for pause := checkPause; retry.Sleep(ctx, pause); {
 		start := time.Now()
 		if c.inHours(start) {
 			c.next(ctx, start)
 		}
-		pause = max(c.cfg.Every, time.Since(start))
+		pause = max(checkPause, time.Since(start))
 	}
-}
-
-func (c *Checker) setTerm(term uint64) {
-	c.mu.Lock()
-	c.term = term
-	c.mu.Unlock()
 }
 
 func (c *Checker) inHours(now time.Time) bool {
@@ -126,7 +122,7 @@ func (c *Checker) next(ctx context.Context, now time.Time) {
 	for _, t := range tables {
 		for _, p := range t.Partitions {
 			for _, tablet := range p.Tablets {
-				if l, ok := c.last[tablet.ID]; len(tablet.Replicas) > 1 && (!ok || now.Sub(l.At) >= c.cfg.Again) {
+				if l, ok := c.last[tablet.ID]; len(tablet.Replicas) > 1 && (!ok || now.Sub(l.At) >= checkAgain) {
 					due = append(due, tablet.ID)
 				}
 			}
@@ -145,11 +141,9 @@ func (c *Checker) next(ctx context.Context, now time.Time) {
 // Check compares the replicas of a tablet that have all of its visible rows, each of which also
 // reads its files for damage, and takes out of service those that most others contradict. It needs leadership.
 func (c *Checker) Check(ctx context.Context, tabletID int64) (Checked, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	c.mu.Lock()
-	term := c.term
-	c.mu.Unlock()
+	term := c.term.Load()
 	if term == 0 {
 		return Checked{}, doriserr.New(doriserr.NotLeader, "only the leader compares tablets")
 	}
@@ -172,7 +166,7 @@ func (c *Checker) Check(ctx context.Context, tabletID int64) (Checked, error) {
 			done.Replicas = append(done.Replicas, k.replicas[i].ID)
 		}
 	}
-	if k.answers() < min(k.all, 2) && !done.Differ {
+	if len(done.Replicas) < min(k.all, 2) && !done.Differ {
 		return done, doriserr.New(doriserr.NoBackend, "too few replicas of tablet %d can be read", tabletID)
 	}
 	c.mu.Lock()
@@ -237,17 +231,16 @@ func (k *comparison) ask(ctx context.Context, o CheckOrders) {
 	var wg sync.WaitGroup
 	for i, r := range k.replicas {
 		wg.Go(func() {
-			k.sums[i], errs[i] = o.CheckTablet(ctx, k.backends[i], &bepb.CheckTabletRequest{
+			sum, err := o.CheckTablet(ctx, k.backends[i], &bepb.CheckTabletRequest{
 				PartitionId: k.partition, TabletId: k.tablet, ReplicaId: r.ID, Version: k.version,
 			})
+			if err == nil {
+				k.sums[i] = sum
+			}
+			errs[i] = err
 		})
 	}
 	wg.Wait()
-	for i, err := range errs {
-		if err != nil {
-			k.sums[i] = nil
-		}
-	}
 	k.keepComparable()
 	for i, err := range errs {
 		if doriserr.Is(err, doriserr.Corrupt) {
@@ -273,15 +266,6 @@ func (k *comparison) keepComparable() {
 			k.sums[i] = nil
 		}
 	}
-}
-
-func (k *comparison) answers() (n int) {
-	for _, s := range k.sums {
-		if s != nil {
-			n++
-		}
-	}
-	return n
 }
 
 func same(a, b *bepb.CheckTabletReply) bool { return a.Sum == b.Sum && a.Rows == b.Rows }

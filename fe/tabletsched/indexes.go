@@ -47,7 +47,7 @@ type indexJob struct {
 func (x *Indexer) Lead(ctx context.Context, _ uint64) {
 	var jobs sync.WaitGroup
 	defer jobs.Wait()
-	var busy sync.Map // by the table's id
+	var busy upkeep.Busy // by the table's id
 	for idleAt := uint64(0); retry.Sleep(ctx, indexPoll); {
 		x.Node.View(func(st *meta.State) {
 			if st.CatalogIndex() == idleAt {
@@ -60,11 +60,10 @@ func (x *Indexer) Lead(ctx context.Context, _ uint64) {
 					continue
 				}
 				idleAt = 0
-				_, started := busy.LoadOrStore(t.ID, true)
-				if !started {
+				if busy.TryLock(t.ID) {
 					j := newIndexJob(st, t, &t.IndexBuilds[i])
 					jobs.Go(func() {
-						defer busy.Delete(t.ID)
+						defer busy.Unlock(t.ID)
 						x.toEnd(ctx, j)
 					})
 				}
