@@ -237,9 +237,8 @@ func (c *Catalog) Tables(dbID int64) (tables []*meta.Table) {
 }
 
 // LiveBackends returns the backends that do not count as dead.
-func (c *Catalog) LiveBackends() (backends []*meta.Backend) {
-	c.View(func(st *meta.State) { backends = st.LiveBackends() })
-	return backends
+func (c *Catalog) LiveBackends() []*meta.Backend {
+	return meta.Read(c, (*meta.State).LiveBackends)
 }
 
 // LoadState is the state of the newest transaction with a label. A client that gets

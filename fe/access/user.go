@@ -118,9 +118,8 @@ func (u *User) TableOf(n ddl.TableName) (*meta.Table, error) {
 }
 
 // FeatureLevel is the cluster's.
-func (c *Catalog) FeatureLevel() (level uint32) {
-	c.View(func(st *meta.State) { level = st.FeatureLevel() })
-	return level
+func (c *Catalog) FeatureLevel() uint32 {
+	return meta.Read(c, (*meta.State).FeatureLevel)
 }
 
 // Env is what a statement depends on besides its text.

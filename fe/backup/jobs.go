@@ -113,9 +113,8 @@ func (j *Jobs) Lead(ctx context.Context, _ uint64) {
 	j.running = map[int64]*run{}
 	j.mu.Unlock()
 	for retry.Sleep(ctx, j.Every) {
-		var jobs []*meta.BackupJob
 		j.mu.Lock() // first, or a job that has just ended would start again
-		j.Node.View(func(st *meta.State) { jobs = st.BackupJobs() })
+		jobs := meta.Read(j.Node, (*meta.State).BackupJobs)
 		jobs = slices.DeleteFunc(jobs, func(job *meta.BackupJob) bool { return job.Ended })
 		for id, r := range j.running {
 			if !slices.ContainsFunc(jobs, func(job *meta.BackupJob) bool { return job.ID == id }) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"dorisgo/internal/tcp"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 )
@@ -48,7 +49,7 @@ func (c *Catalog) checkReadable(q *call, t *meta.Table, on meta.Scope) error {
 	case t.View != nil:
 		return noTable.because("%s.%s is a view, which has no files: read its tables, or query it with SQL", on.DB, on.Table)
 	}
-	return priv.For("SELECT").Check(c.cfg.Catalog.Snapshot(), priv.Who{User: q.user.Name, Host: remoteHost(q.Request)}, on)
+	return priv.For("SELECT").Check(c.cfg.Catalog.Snapshot(), priv.Who{User: q.user.Name, Host: tcp.Host(q.RemoteAddr)}, on)
 }
 
 func (c *Catalog) listNamespaces(q *call) (reply, error) {

@@ -3,7 +3,10 @@ package feiceberg
 import (
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -67,10 +70,14 @@ func (c *Catalog) planScan(q *call) (reply, error) {
 
 // decode reads the body into v, which an empty one leaves as it is.
 func (q *call) decode(v any) (body []byte, err error) {
-	if body, err = q.body(); err != nil || len(body) == 0 {
-		return nil, err
+	body, err = io.ReadAll(q.Body)
+	if _, large := errors.AsType[*http.MaxBytesError](err); large {
+		return nil, badRequest.because("the request has more than %d bytes", maxBody)
 	}
-	if err := json.Unmarshal(body, v); err != nil {
+	if err == nil && len(body) > 0 {
+		err = json.Unmarshal(body, v)
+	}
+	if err != nil {
 		return nil, badRequest.because("cannot read the request: %v", err)
 	}
 	return body, nil

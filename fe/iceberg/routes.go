@@ -2,9 +2,6 @@ package feiceberg
 
 import (
 	"context"
-	"errors"
-	"io"
-	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -12,6 +9,7 @@ import (
 
 	"dorisgo/internal/audit"
 	"dorisgo/internal/iceberg"
+	"dorisgo/internal/tcp"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
 )
@@ -104,7 +102,7 @@ func (c *Catalog) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 	if e.audit != "" && c.cfg.Audit != nil && !c.cfg.FromOther(r.Context()) {
 		db := r.PathValue("namespace")
 		c.cfg.Audit.Statement(&audit.Entry{
-			Time: start, User: user.Name, DB: db, RemoteHost: remoteHost(r),
+			Time: start, User: user.Name, DB: db, RemoteHost: tcp.Host(r.RemoteAddr),
 			Statement: []byte(e.audit + " " + db + "." + r.PathValue("table")), Elapsed: time.Since(start), Err: err,
 		})
 	}
@@ -112,22 +110,6 @@ func (c *Catalog) serve(w http.ResponseWriter, r *http.Request, e endpoint) {
 		answer = c.failure(r, err)
 	}
 	c.send(w, answer)
-}
-
-func remoteHost(r *http.Request) string {
-	host, _, _ := net.SplitHostPort(r.RemoteAddr)
-	return host
-}
-
-// body reads all that the client sends.
-func (q *call) body() ([]byte, error) {
-	b, err := io.ReadAll(q.Body)
-	if _, large := errors.AsType[*http.MaxBytesError](err); large {
-		return nil, badRequest.because("the request has more than %d bytes", maxBody)
-	} else if err != nil {
-		return nil, badRequest.because("cannot read the request: %v", err)
-	}
-	return b, nil
 }
 
 // config takes any warehouse: there is one, and some clients insist on naming it.

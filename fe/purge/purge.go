@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"sync"
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/parallel"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
@@ -111,23 +111,18 @@ func (p *Purger) add(r *bepb.PurgeRequest, t *meta.Table, parts []*meta.Partitio
 func (p *Purger) ask(ctx context.Context, backends []*meta.Backend, r *bepb.PurgeRequest) []error {
 	ctx, cancel := context.WithTimeout(ctx, interval)
 	defer cancel()
-	errs := make([]error, len(backends))
-	var calls sync.WaitGroup
-	for i, be := range backends {
-		calls.Go(func() {
-			var reply *bepb.PurgeReply
-			err := errors.New("it is not alive")
-			if be.Alive {
-				reply, err = p.Call(ctx, be, r)
-			}
-			if reply.GetKeepsDeletes() {
-				err = errKeepsDeletes
-			}
-			if err != nil {
-				errs[i] = fmt.Errorf("backend %d: %w", be.ID, err)
-			}
-		})
-	}
-	calls.Wait()
-	return errs
+	return parallel.Map(backends, func(be *meta.Backend) error {
+		var reply *bepb.PurgeReply
+		err := errors.New("it is not alive")
+		if be.Alive {
+			reply, err = p.Call(ctx, be, r)
+		}
+		if reply.GetKeepsDeletes() {
+			err = errKeepsDeletes
+		}
+		if err != nil {
+			return fmt.Errorf("backend %d: %w", be.ID, err)
+		}
+		return nil
+	})
 }
