@@ -41,13 +41,13 @@ type Jobs struct {
 	Logger *slog.Logger
 	// Router knows the suspects; nil if there are none.
 	Router *router.Router
-	// Beats tell of the backends' disks; it may be nil.
+	// Beats tell of the backends' disks.
 	Beats func() map[int64]reports.Beat
-	// Reserve is capacity.Guard.Reserve; it may be nil.
+	// Reserve is capacity.Guard.Reserve.
 	Reserve func(context.Context, meta.Command) (done func(), err error)
 	// TakeIDs is autoid.Counters.Take.
 	TakeIDs func(context.Context, *fepb.TakeIDsRequest) (*fepb.TakeIDsReply, error)
-	// Migrate changes saved tables and views of early releases before they are restored into a database; it may be nil.
+	// Migrate changes saved tables and views of early releases before they are restored into a database.
 	Migrate func(db string, saved []*meta.Table)
 	// Zone is the global time zone.
 	Zone func() (*time.Location, error)

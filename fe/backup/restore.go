@@ -108,7 +108,7 @@ func (j *Jobs) plan(ctx context.Context, job *meta.BackupJob) (*restoration, err
 	}
 	p.findExisting(st, job)
 	err = p.place(st, job.DB, j.Router.Health())
-	if err == nil && j.Beats != nil {
+	if err == nil {
 		err = p.checkRoom(st, job.ID, j.Beats())
 	}
 	return p, err
@@ -329,9 +329,7 @@ func (r *run) restore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.Migrate != nil {
-		r.Migrate(r.job.DB, p.tables)
-	}
+	r.Migrate(r.job.DB, p.tables)
 	if err := r.skipSavedIDs(ctx, p); err != nil {
 		return err
 	}
@@ -340,11 +338,9 @@ func (r *run) restore(ctx context.Context) error {
 		return err
 	}
 	work, commit := p.number(r.job.ID, staged.ID)
-	release := func() {}
-	if r.Reserve != nil { // before the backends take memory for the replicas
-		if release, err = r.Reserve(ctx, commit); err != nil {
-			return err
-		}
+	release, err := r.Reserve(ctx, commit) // before the backends take memory for the replicas
+	if err != nil {
+		return err
 	}
 	g, filling := errgroup.WithContext(ctx)
 	for id, orders := range work {

@@ -51,7 +51,7 @@ type Node interface {
 type Monitor struct {
 	Node  Node
 	Reach func() backends.Reach
-	// Notices, unless it is nil, gives this frontend's notices of direct writes, which travel with its health.
+	// Notices gives this frontend's notices of direct writes, which travel with its health.
 	Notices func() []*fepb.SenderNotice
 	// Ask calls Hear and Health on another frontend.
 	Ask func(context.Context, peer.Node) (*fepb.FrontendHealth, error)
@@ -253,9 +253,7 @@ func (m *Monitor) measure(links map[peer.Node]probe.Reading[*fepb.FrontendHealth
 	own := &fepb.FrontendHealth{
 		Usable: reach.Usable, Mutual: reach.Mutual, BackendDelayUs: reach.Delay.Microseconds(), DiskUs: disk.RoundTrip.Microseconds(), DiskHangs: disk.Silent,
 		Starting: m.starting(reach.Usable), SlowBackends: reach.Slow, SlowFrontends: slowLinks(links),
-	}
-	if m.Notices != nil {
-		own.SenderNotices = m.Notices()
+		SenderNotices: m.Notices(),
 	}
 	s := &survey{own: own, others: map[string]*fepb.FrontendHealth{}}
 	trips := map[string]time.Duration{self: 0}

@@ -156,10 +156,8 @@ func (s *Server) lead() error {
 // current refuses to say what a BE acts upon for good, unless this FE has passed the
 // barrier of its term and proved that it still leads.
 func (s *Server) current(ctx context.Context) error {
-	if _, err := s.node.ReadIndex(ctx, true); err != nil {
-		return s.fail(err)
-	}
-	return nil
+	_, err := s.node.ReadIndex(ctx, true)
+	return s.fail(err)
 }
 
 // refuse is err for a BE that stops because of it, or gives up a WAL: a deposed leader
