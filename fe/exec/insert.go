@@ -23,9 +23,8 @@ type inserter struct {
 	reader     *reader
 	loader     *loader
 	txns       *transactions
-	steps      stepRunner
-	// compute evaluates the expressions of VALUES.
-	compute func(context.Context, []insert.Deferred, time.Time) ([]insert.Computed, rowSource, error)
+	updates    *updater
+	evaluator  *evaluator
 	// addr is the client's address, which is stored with bad rows.
 	addr net.Addr
 

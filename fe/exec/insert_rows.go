@@ -43,7 +43,7 @@ func (in *inserter) decode(ctx context.Context, p *insertPlan, st *statement, ro
 	from := fromExpressions
 	in.decoder.LastInsertID = in.vars.Int("last_insert_id")
 	in.decoder.Compute = func(exprs []insert.Deferred, now time.Time) ([]insert.Computed, error) {
-		values, source, err := in.compute(in.withDeadline(ctx, st, meta.OffMode), exprs, now)
+		values, source, err := in.evaluator.compute(in.withDeadline(ctx, st, meta.OffMode), exprs, now)
 		from = source
 		return values, dispatch.NotStored(err)
 	}

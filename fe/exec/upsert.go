@@ -17,12 +17,6 @@ import (
 	"dorisgo/sql/token"
 )
 
-// stepRunner changes rows by their keys, as an UPDATE does.
-type stepRunner interface {
-	changeEnv() change.Env
-	runStep(ctx context.Context, t *meta.Table, step *change.Step, label string, log *tokenLog) (change.Counts, error)
-}
-
 // parseUpsert reads the row alias and ON DUPLICATE KEY UPDATE that may follow the rows of an INSERT, from pos on.
 func (in *inserter) parseUpsert(p *insertPlan, st *statement, pos int) (err error) {
 	columns := make([]string, p.target.Width())
@@ -69,7 +63,7 @@ func (in *inserter) upsert(ctx context.Context, p *insertPlan, st *statement, on
 	}
 	ctx, end := w.UntilGone(in.withDeadline(ctx, st, meta.OffMode))
 	defer end()
-	env := in.steps.changeEnv()
+	env := in.updates.changeEnv()
 	env.FirstID = res.FirstID
 	var n change.Counts
 	err := in.beforeAutomaticRows(ctx, p.table, on, rows, res.FirstID, func(contested bool) error {
@@ -80,7 +74,7 @@ func (in *inserter) upsert(ctx context.Context, p *insertPlan, st *statement, on
 			return err
 		})
 		if err == nil {
-			n, err = in.steps.runStep(ctx, p.table, step, p.header.Label, logOf(p.table, st.token))
+			n, err = in.updates.runStep(ctx, p.table, step, p.header.Label, logOf(p.table, st.token))
 		}
 		return err
 	})
