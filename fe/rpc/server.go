@@ -321,8 +321,7 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 		return nil, err
 	}
 	if be == nil && r.Leaving {
-		reply := &fepb.HeartbeatReply{}
-		return reply, s.leave(ctx, nil, reply)
+		return &fepb.HeartbeatReply{Left: true}, s.current(ctx)
 	}
 	if err := checkIncarnation(be, r); err != nil {
 		return nil, s.refuse(ctx, err)
@@ -397,13 +396,8 @@ func (s *Server) Heartbeat(ctx context.Context, r *fepb.HeartbeatRequest) (*fepb
 	return reply, nil
 }
 
-// leave has a BE that ends for good decommissioned, or says why not yet. Once that
-// is done the reply says so: be is nil then.
+// leave has a BE that ends for good decommissioned, or says why not yet.
 func (s *Server) leave(ctx context.Context, be *meta.Backend, reply *fepb.HeartbeatReply) error {
-	if be == nil {
-		reply.Left = true
-		return s.current(ctx)
-	}
 	if be.Decommissioned {
 		return nil
 	}
