@@ -107,18 +107,13 @@ func (s *Server) makeRoom(ctx context.Context) error {
 	}
 	limit := s.opt.MaxConnections()
 	full := s.opt.Sessions.Connections() >= limit
-	var victim *session
 	s.mu.Lock()
-	if live := s.liveSessions(); full || len(live) >= limit/4 {
-		if victim = mostExpendable(live); victim != nil {
-			victim.cancel() // now, so that concurrent logins take different ones
-		}
-	}
+	live := len(s.liveSessions())
 	s.mu.Unlock()
-	if victim == nil {
-		return nil
+	if full || live >= limit/4 {
+		s.endAbandoned(ctx, "")
 	}
-	return victim.end(ctx)
+	return ctx.Err()
 }
 
 // endAbandoned closes an abandoned session of a user, or of anyone if user is empty, and reports whether there was one.
@@ -126,7 +121,7 @@ func (s *Server) endAbandoned(ctx context.Context, user string) bool {
 	s.mu.Lock()
 	victim := mostExpendable(slices.DeleteFunc(s.liveSessions(), func(n *session) bool { return user != "" && n.user != user }))
 	if victim != nil {
-		victim.cancel()
+		victim.cancel() // now, so that concurrent logins take different ones
 	}
 	s.mu.Unlock()
 	return victim != nil && victim.end(ctx) == nil
