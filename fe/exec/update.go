@@ -132,8 +132,7 @@ func (up *updater) bind(ctx context.Context, sql []byte) (*boundUpdate, error) {
 // mayBindByLease reports whether a catalog lease spares a statement the question to the leader. A change by key
 // that commits by itself reads only under its table lease, which shows all earlier commits.
 func (up *updater) mayBindByLease(stmt *syntax.Change) bool {
-	commitsAlone := up.txns.open == nil && up.vars.Autocommit()
-	return commitsAlone && stmt.Target.Partitions == nil && !up.vars.Bool("enable_strong_consistency_read") && up.srv.Catalog.HasLease()
+	return !up.txns.inTransaction() && stmt.Target.Partitions == nil && !up.vars.Bool("enable_strong_consistency_read") && up.srv.Catalog.HasLease()
 }
 
 // translateFor translates a query that finds the rows of u. The query names the table, and after a RENAME
