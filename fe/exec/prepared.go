@@ -86,7 +86,7 @@ func (s *Session) Describe(ctx context.Context, sql []byte) (_ []result.Column, 
 type preparedInsert struct {
 	session *Session
 	*insert.Prepared
-	binding
+	params insert.Params
 	// running is the current execution.
 	running statement
 	plan    insertPlan
@@ -107,7 +107,7 @@ func (p *preparedInsert) Columns() []result.Column { return nil }
 // Execute implements mysql.Statement.
 func (p *preparedInsert) Execute(ctx context.Context, args *mysql.ExecuteArgs, to *mysql.ResultWriter) error {
 	s, w, start := p.session, p.session.out.reset(to), time.Now()
-	p.bind(args)
+	args.Bind(&p.params)
 	defer s.endHints()
 	if err := s.beginStatement(p.hints, p.warning); err != nil {
 		s.Refused(p.SQL, err)
@@ -121,34 +121,6 @@ func (p *preparedInsert) Execute(ctx context.Context, args *mysql.ExecuteArgs, t
 
 // ChecksValues implements mysql.CheckingStatement: no row is stored before all were decoded.
 func (p *preparedInsert) ChecksValues() {}
-
-// binding has the parameters of an execution.
-type binding struct {
-	params insert.Params
-	// sent has the types as the client sent them, and types has the same in the terms of package insert.
-	sent  []mysql.ParamType
-	types []insert.ParamType
-}
-
-func (p *binding) bind(args *mysql.ExecuteArgs) {
-	if len(args.Types) > 0 && (p.sent == nil || &p.sent[0] != &args.Types[0]) {
-		p.sent, p.types = args.Types, p.types[:0]
-		for _, t := range args.Types {
-			p.types = append(p.types, insert.ParamType{Type: t.Type, Unsigned: t.Unsigned})
-		}
-	}
-	var long [][]byte
-	if len(args.LongData) > 0 {
-		long = make([][]byte, len(args.Types))
-		for i, b := range args.LongData {
-			if b == nil {
-				b = []byte{}
-			}
-			long[i] = b
-		}
-	}
-	p.params.Bind(p.types, args.NullBitmap, args.Values, long)
-}
 
 // Close implements mysql.Statement.
 func (p *preparedInsert) Close() {}

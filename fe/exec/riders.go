@@ -32,9 +32,9 @@ type riders struct {
 	// refused is how many statements the last load had, if it had riders and was refused.
 	refused int
 
-	// rows and binding are reused to read each rider.
-	rows    spareBlock
-	binding binding
+	// rows and params are reused to read each rider.
+	rows   spareBlock
+	params insert.Params
 }
 
 // rider holds a statement that has run, and only waits for its answer.
@@ -109,8 +109,8 @@ func (in *inserter) riderHeader(next *rider) *insert.Header {
 		if !slices.Equal(p.hints, in.hints) || p.warning != "" {
 			return nil
 		}
-		in.riders.binding.bind(&next.Args)
-		next.st = statement{text: p.SQL, prepared: p, params: &in.riders.binding.params}
+		next.Args.Bind(&in.riders.params)
+		next.st = statement{text: p.SQL, prepared: p, params: &in.riders.params}
 		next.st.comment = p.token
 		return p.Header
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dorisgo/fe/result"
+	"dorisgo/sql/insert"
 )
 
 // Handler makes the sessions of a Server. Its methods are called from many
@@ -129,34 +130,18 @@ type CheckingStatement interface {
 	ChecksValues()
 }
 
-// ParamType is the type of a parameter as the client bound it.
-type ParamType struct {
-	// Type is the protocol's type code (MYSQL_TYPE_...).
-	Type byte
-	// Unsigned applies to the integer types.
-	Unsigned bool
-}
-
 // ExecuteArgs are the parameters of one execution, checked: the types are
 // known ones, the NULL bitmap is as long as it must be, and Values has a whole
 // value for each parameter that is neither NULL nor long data.
 type ExecuteArgs struct {
 	// Types has an entry for each parameter: those of this packet, or the
 	// last ones if it brought none. The slice never changes.
-	Types []ParamType
+	Types []insert.ParamType
 	// NullBitmap has bit i set if parameter i is NULL.
 	NullBitmap []byte
 	// Values is the values back to back in the binary protocol's form.
 	Values []byte
 	// LongData has the parameters that came by COM_STMT_SEND_LONG_DATA, nil
-	// if there are none. Values has no entry for these.
+	// if there are none. No entry is nil, and Values has none for these.
 	LongData map[int][]byte
-}
-
-// Null reports whether parameter i is NULL.
-func (a *ExecuteArgs) Null(i int) bool {
-	if _, long := a.LongData[i]; long {
-		return false
-	}
-	return a.NullBitmap[i>>3]&(1<<(i&7)) != 0
 }

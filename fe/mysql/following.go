@@ -3,6 +3,7 @@ package mysql
 import (
 	proto "github.com/go-mysql-org/go-mysql/mysql"
 
+	"dorisgo/sql/insert"
 	"dorisgo/sql/token"
 )
 
@@ -72,7 +73,7 @@ func (w *ResultWriter) Following(yield func(*Follower) bool) {
 	if c.w.br != nil { // the buffer of a cursor reads nothing
 		waiting.b, _ = c.w.br.Peek(c.w.br.Buffered())
 	}
-	bound := map[*prepared][]ParamType{}
+	bound := map[*prepared][]insert.ParamType{}
 	for {
 		*f = Follower{At: f.At, rest: f.rest}
 		if f.rest == nil && !c.nextCommand(f, &waiting, bound) {
@@ -94,7 +95,7 @@ func (w *ResultWriter) Following(yield func(*Follower) bool) {
 
 // nextCommand takes a packet from waiting and makes f its beginning. bound has the types
 // that executions before it will have left.
-func (c *conn) nextCommand(f *Follower, waiting *cursor, bound map[*prepared][]ParamType) bool {
+func (c *conn) nextCommand(f *Follower, waiting *cursor, bound map[*prepared][]insert.ParamType) bool {
 	if len(waiting.b) == 0 {
 		return false
 	}

@@ -10,6 +10,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/result"
+	"dorisgo/sql/insert"
 )
 
 // maxParameters is what the two-byte count of a prepare-OK can tell.
@@ -29,7 +30,7 @@ type prepared struct {
 	// size is what is taken of the budget for the text and the columns.
 	size int
 	// types are those that the last whole execution bound, nil before.
-	types []ParamType
+	types []insert.ParamType
 	args  ExecuteArgs
 	// text is the statement's beginning, for the process list.
 	text []byte
@@ -220,9 +221,9 @@ func (p *prepared) bind(b []byte) error {
 			return malformed("parameter types are cut short")
 		}
 		if types == nil || !sameTypes(types, raw) {
-			types = make([]ParamType, p.params)
+			types = make([]insert.ParamType, p.params)
 			for i := range types {
-				types[i] = ParamType{Type: raw[2*i], Unsigned: raw[2*i+1]&0x80 != 0}
+				types[i] = insert.ParamType{Type: raw[2*i], Unsigned: raw[2*i+1]&0x80 != 0}
 			}
 		}
 	default:
@@ -234,17 +235,16 @@ func (p *prepared) bind(b []byte) error {
 
 // nullTypes are those of parameters that are all NULL, and otherwise nil. Connector/J sends types only
 // when one changes, and takes each to begin as NULL.
-func nullTypes(bitmap []byte, params int) []ParamType {
-	args := ExecuteArgs{NullBitmap: bitmap}
+func nullTypes(bitmap []byte, params int) []insert.ParamType {
 	for i := range params {
-		if !args.Null(i) {
+		if bitmap[i>>3]&(1<<(i&7)) == 0 {
 			return nil
 		}
 	}
-	return slices.Repeat([]ParamType{{Type: proto.MYSQL_TYPE_NULL}}, params)
+	return slices.Repeat([]insert.ParamType{{Type: proto.MYSQL_TYPE_NULL}}, params)
 }
 
-func sameTypes(types []ParamType, raw []byte) bool {
+func sameTypes(types []insert.ParamType, raw []byte) bool {
 	for i, t := range types {
 		if t.Type != raw[2*i] || t.Unsigned != (raw[2*i+1]&0x80 != 0) {
 			return false

@@ -13,9 +13,9 @@ import (
 // param appends the next parameter.
 func (d *Decoder) param(c *block.Column) error {
 	p := d.params
-	t, b, ok := p.next()
+	t, b, ok := p.Next()
 	if !ok {
-		return cmp.Or(p.checkRest(), malformed("the statement has more parameters than the packet"))
+		return cmp.Or(p.CheckRest(), malformed("the statement has more parameters than the packet"))
 	}
 	return d.convertParam(c, t, b)
 }
@@ -48,7 +48,7 @@ func (d *Decoder) convertParam(c *block.Column, t ParamType, b []byte) error {
 		}
 	}
 	p := d.params
-	p.text = appendParam(p.text[:0], t, b)
+	p.text = AppendParam(p.text[:0], t, b)
 	if isIntegerType(t.Type) || t.Type == typeDouble || t.Type == typeFloat {
 		return d.numeral(c, p.text, value.Double)
 	}
@@ -127,8 +127,8 @@ func floatParam(t byte, b []byte) float64 {
 	return math.Float64frombits(binary.LittleEndian.Uint64(b))
 }
 
-// appendParam appends the text of a parameter that is not NULL.
-func appendParam(dst []byte, t ParamType, b []byte) []byte {
+// AppendParam appends the text of a parameter from Params.Next that is not NULL.
+func AppendParam(dst []byte, t ParamType, b []byte) []byte {
 	switch t.Type {
 	case typeFloat:
 		return value.AppendFloat(dst, floatParam(t.Type, b), value.Float)

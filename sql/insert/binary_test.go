@@ -310,7 +310,7 @@ func TestParamsCut(t *testing.T) {
 	check := func(types []ParamType, nulls, values []byte) error {
 		var p Params
 		p.Bind(types, nulls, values, nil)
-		return p.checkRest()
+		return p.CheckRest()
 	}
 	if err := check(pk.types, pk.nulls(), pk.values); err != nil {
 		t.Fatal(err)

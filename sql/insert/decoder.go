@@ -120,7 +120,7 @@ func (d *Decoder) run(sql []byte, pos int, p *Params, t *Target, b *block.Block)
 	d.src, d.params, d.target = sql, p, t
 	err := d.rows(pos, b)
 	if p != nil && err == nil {
-		err = p.checkRest()
+		err = p.CheckRest()
 	}
 	if err == nil && d.deferred != nil {
 		b.Truncate(base)

@@ -107,15 +107,15 @@ func (d *Decoder) resolve(e syntax.Expr) (eval.Value, bool) {
 	if _, ok := e.(*syntax.Param); !ok || d.params == nil {
 		return eval.Value{}, false
 	}
-	switch t, b, ok := d.params.next(); {
+	switch t, b, ok := d.params.Next(); {
 	case !ok, t.Type == typeNull:
 		return eval.Value{Null: true}, ok
 	case isIntegerType(t.Type):
-		return eval.Literal(largeint, string(appendParam(nil, t, b)))
+		return eval.Literal(largeint, string(AppendParam(nil, t, b)))
 	case t.Type == typeFloat, t.Type == typeDouble:
 		return eval.Double(floatParam(t.Type, b)), true
 	default:
-		return eval.Text(string(appendParam(nil, t, b))), true
+		return eval.Text(string(AppendParam(nil, t, b))), true
 	}
 }
 

@@ -11,26 +11,18 @@ import (
 // AppendSQL appends sql with each question mark replaced by the next parameter as a literal.
 // noBackslash is the SQL mode NO_BACKSLASH_ESCAPES in which sql is read.
 func (p *Params) AppendSQL(dst, sql []byte, noBackslash bool) ([]byte, error) {
-	l := token.Lexer{Src: sql, NoBackslash: noBackslash}
 	done := 0
-	for {
-		t := l.Next()
-		if t.Kind == token.EOF || t.Kind == token.Unterminated {
-			break
-		}
-		if t.Kind != token.Param {
-			continue
-		}
-		pt, b, ok := p.next()
+	for at := token.Index(sql, 0, '?', noBackslash); at >= 0; at = token.Index(sql, done, '?', noBackslash) {
+		pt, b, ok := p.Next()
 		if !ok {
 			return nil, malformed("the statement has more parameters than the packet")
 		}
-		dst = append(dst, sql[done:t.Pos]...)
+		dst = append(dst, sql[done:at]...)
 		var err error
 		if dst, err = appendLiteral(dst, pt, b, noBackslash); err != nil {
 			return nil, err
 		}
-		done = t.End
+		done = at + 1
 	}
 	return append(dst, sql[done:]...), nil
 }
@@ -40,19 +32,19 @@ func appendLiteral(dst []byte, t ParamType, b []byte, noBackslash bool) ([]byte,
 	case t.Type == typeNull:
 		return append(dst, "NULL"...), nil
 	case isIntegerType(t.Type):
-		return appendNumberText(dst, appendParam(nil, t, b)), nil
+		return appendNumberText(dst, AppendParam(nil, t, b)), nil
 	case t.Type == typeFloat, t.Type == typeDouble:
 		v := floatParam(t.Type, b)
 		if v-v != 0 {
 			return nil, doriserr.New(doriserr.OutOfRange, "a parameter is not a finite number")
 		}
-		return appendNumberText(dst, appendParam(nil, t, b)), nil
+		return appendNumberText(dst, AppendParam(nil, t, b)), nil
 	case t.Type == typeDecimal, t.Type == typeNewDecimal:
 		if _, err := value.ParseFloat(b, value.Double); err == nil && len(b) > 0 && b[len(b)-1]-'0' < 10 {
 			return appendNumberText(dst, b), nil
 		}
 	}
-	return token.AppendString(dst, appendParam(nil, t, b), noBackslash), nil
+	return token.AppendString(dst, AppendParam(nil, t, b), noBackslash), nil
 }
 
 // appendNumberText appends a number without blanks before it. A minus sign is

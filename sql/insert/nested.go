@@ -71,16 +71,16 @@ func (r *nestedReader) value(depth int) bool {
 	case t.IsWord(src, "FALSE"):
 		r.out = append(r.out, '0')
 	case t.Kind == token.Param && r.d.params != nil:
-		typ, b, ok := r.d.params.next()
+		typ, b, ok := r.d.params.Next()
 		switch {
 		case !ok:
 			return false
 		case typ.Type == typeNull:
 			r.out = append(r.out, "null"...)
 		case typ.Type == typeFloat, typ.Type == typeDouble:
-			r.out = appendParam(r.out, typ, b)
+			r.out = AppendParam(r.out, typ, b)
 		default:
-			r.out = value.AppendQuoted(r.out, appendParam(nil, typ, b))
+			r.out = value.AppendQuoted(r.out, AppendParam(nil, typ, b))
 		}
 	default:
 		c, ok := constructors[strings.ToUpper(string(text))]

@@ -31,6 +31,7 @@ const (
 
 // ParamType is how the client sends a parameter.
 type ParamType struct {
+	// Type is the protocol's type code (MYSQL_TYPE_...).
 	Type     byte
 	Unsigned bool
 }
@@ -49,20 +50,32 @@ type Params struct {
 
 // Bind takes the parts of an execute packet: nulls is the NULL bitmap, values the bytes back to
 // back, long the long data of each parameter or nil. They are aliased until the next Bind. The
-// values are checked as a Decoder reads them.
+// values are checked as they are read.
 func (p *Params) Bind(types []ParamType, nulls, values []byte, long [][]byte) {
 	p.types, p.nulls, p.values, p.long = types, nulls, values, long
 	p.rewind()
 }
 
-// checkRest checks the parameters that were not read, and the one at which reading failed.
-func (p *Params) checkRest() error {
+// CheckRest checks the parameters that were not read, and the one at which reading failed.
+func (p *Params) CheckRest() error {
 	for p.at < len(p.types) {
-		if _, _, ok := p.next(); !ok {
-			return malformed("value of parameter %d (type 0x%02x) is cut or of an unknown type", p.at+1, p.types[p.at].Type)
+		if _, _, ok := p.Next(); !ok {
+			return p.flaw()
 		}
 	}
 	return nil
+}
+
+// flaw says why the next parameter is unsound.
+func (p *Params) flaw() error {
+	t, rest := p.types[p.at].Type, p.values[p.off:]
+	switch size := wireTypes[t].size; {
+	case size == 0:
+		return malformed("parameter type %d is unknown", t)
+	case size == temporalSize && len(rest) > 0 && int(rest[0]) < len(rest):
+		return malformed("a date or time has a wrong length")
+	}
+	return malformed("parameter values are cut short")
 }
 
 func malformed(format string, args ...any) error {
@@ -136,9 +149,9 @@ func longLength(b []byte) (head, n int, ok bool) {
 // rewind starts over with the first parameter.
 func (p *Params) rewind() { p.at, p.off = 0, 0 }
 
-// next is the next parameter: its type and bytes. A NULL has type typeNull,
+// Next is the next parameter: its type and bytes. A NULL has type typeNull,
 // long data that of a string. ok is false after the last one, and from one on that is unsound.
-func (p *Params) next() (t ParamType, b []byte, ok bool) {
+func (p *Params) Next() (t ParamType, b []byte, ok bool) {
 	i := p.at
 	switch {
 	case i >= len(p.types):
