@@ -37,7 +37,7 @@ func (b *spareBlock) empty(t *meta.Table) *block.Block {
 // decode reads the VALUES of a statement into rows. It also returns where the values come from.
 func (in *inserter) decode(ctx context.Context, p *insertPlan, st *statement, rows *block.Block) (insert.Result, rowSource, error) {
 	res, err := in.decodeValues(p, st, rows, false)
-	if _, ok := errors.AsType[*insert.ExpressionError](err); !ok {
+	if !errors.Is(err, insert.ErrExpression) {
 		return res, fromLiterals, err
 	}
 	from := fromExpressions

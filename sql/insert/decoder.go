@@ -20,7 +20,7 @@ type Decoder struct {
 	// NoBackslashEscapes is the SQL mode of that name.
 	NoBackslashEscapes bool
 	// Expressions makes values that are not literals be computed, as far as
-	// package eval can. Without it they end in an ExpressionError.
+	// package eval can. Without it they end in ErrExpression.
 	Expressions bool
 	// Compute, if it is set, gets all other expressions of a statement, with their
 	// parameters written in, and returns their values.
@@ -104,18 +104,14 @@ type Result struct {
 
 // Text reads the rows that start at pos (Header.ValuesPos) of sql into b, which
 // has the columns of the target's table. After an error b is as before.
-// The errors are *doriserr.Error and *ExpressionError.
+// The errors are *doriserr.Error and ErrExpression.
 func (d *Decoder) Text(sql []byte, pos int, t *Target, b *block.Block) (Result, error) {
-	return d.run(sql, pos, nil, t, b)
+	return d.Binary(sql, pos, nil, t, b)
 }
 
 // Binary is Text for a prepared statement: each question mark takes the next
 // value of p. Literals may stand beside them.
 func (d *Decoder) Binary(sql []byte, pos int, p *Params, t *Target, b *block.Block) (Result, error) {
-	return d.run(sql, pos, p, t, b)
-}
-
-func (d *Decoder) run(sql []byte, pos int, p *Params, t *Target, b *block.Block) (Result, error) {
 	base := b.Rows()
 	d.src, d.params, d.target = sql, p, t
 	err := d.rows(pos, b)
@@ -282,10 +278,8 @@ func (d *Decoder) admit(b *block.Block) error {
 func (d *Decoder) emptyRow(b *block.Block) error {
 	d.pos++
 	for i := range b.NumCols() {
-		if c := &d.target.table.Columns[i]; !hasDefault(c) {
-			return noDefault(c)
-		}
-		if err := d.target.appendFill(b.Col(i), i); err != nil {
+		d.at = i
+		if err := d.defaultValue(b.Col(i)); err != nil {
 			return err
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"dorisgo/value"
 )
 
-// expression reads a value that is not a literal: an ExpressionError, or what the
+// expression reads a value that is not a literal: ErrExpression, or what the
 // constant expression computes to.
 func (d *Decoder) expression(c *block.Column) error {
 	if c.Type().IsNested() {
@@ -28,7 +28,7 @@ func (d *Decoder) expression(c *block.Column) error {
 
 func (d *Decoder) evaluate(c *block.Column) error {
 	if !d.Expressions {
-		return &ExpressionError{Pos: d.pos, Row: d.row}
+		return ErrExpression
 	}
 	start := d.place()
 	if len(d.pending) > 0 && d.pending[0].start == start.pos {

@@ -2,7 +2,6 @@ package insert
 
 import (
 	"errors"
-	"fmt"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -11,25 +10,9 @@ import (
 	"dorisgo/value"
 )
 
-// ErrExpression is what every ExpressionError wraps.
-var ErrExpression = errors.New("a value is an expression")
-
-// ExpressionError says that a value is neither a literal nor a parameter. The
+// ErrExpression says that a value is neither a literal nor a parameter. The
 // statement then makes a normal load, with Decoder.Expressions set.
-type ExpressionError struct {
-	// Pos is where the value starts in the text.
-	Pos int
-	// Row is its row, from 1.
-	Row int
-}
-
-// Error names the place.
-func (e *ExpressionError) Error() string {
-	return fmt.Sprintf("the value at position %d of row %d is an expression", e.Pos, e.Row)
-}
-
-// Unwrap is ErrExpression.
-func (e *ExpressionError) Unwrap() error { return ErrExpression }
+var ErrExpression = errors.New("a value is an expression")
 
 // errNull is NULL for a column without NULLs.
 var errNull = errors.New("null value for not null column")
