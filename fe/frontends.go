@@ -48,7 +48,7 @@ func (s server) Replaceable(_ context.Context, r *fepb.ReplaceableRequest) (*fep
 
 // Processes implements fepb.FrontendServer.
 func (s server) Processes(context.Context, *fepb.ProcessesRequest) (*fepb.ProcessesReply, error) {
-	return &fepb.ProcessesReply{Processes: s.n.facts.ProcessList()}, nil
+	return &fepb.ProcessesReply{Processes: s.n.facts.Processes.ProcessList()}, nil
 }
 
 // SlowQueries implements fepb.FrontendServer.

@@ -6,7 +6,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"dorisgo/doriserr"
@@ -59,16 +58,6 @@ func (f *Facts) AskLeader(ctx context.Context, u *access.User, sql string, withi
 func (f *Facts) OtherFrontends() (all []*meta.Frontend) {
 	f.Catalog.View(func(st *meta.State) { all = st.Frontends() })
 	return slices.DeleteFunc(all, func(fe *meta.Frontend) bool { return f.Frontends == nil || fe.ID == f.ID || fe.Number == 0 })
-}
-
-// ProcessList is the connections of this frontend.
-func (f *Facts) ProcessList() (list []*fepb.Process) {
-	for _, p := range f.Processes.ProcessList() {
-		list = append(list, &fepb.Process{
-			Id: p.ID, User: p.User, Host: p.Host, Db: p.DB, Command: p.Command, SinceMs: p.Since.UnixMilli(), Info: strings.ToValidUTF8(p.Info, "?"),
-		})
-	}
-	return list
 }
 
 // Kill ends a connection of this frontend, or what it runs.

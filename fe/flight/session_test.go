@@ -234,7 +234,7 @@ func TestKillEndsAPausedResult(t *testing.T) {
 		s := r.login("ann")
 		for _, queryOnly := range []bool{true, false} {
 			read := r.start(s, "8")
-			r.opt.Sessions.Kill(r.opt.Sessions.ProcessList()[0].ID, queryOnly)
+			r.opt.Sessions.Kill(r.opt.Sessions.ProcessList()[0].Id, queryOnly)
 			r.wantOpen(s, queryOnly)
 			if _, err := read(0); codeOf(err) != codes.Canceled {
 				t.Errorf("after KILL: %v", err)
@@ -283,7 +283,7 @@ func TestKillEndsARelay(t *testing.T) {
 			go func() { done <- r.relay(nil, silent{ctx: ctx}) }()
 			synctest.Wait()
 			shown := r.opt.Sessions.ProcessList()[0]
-			if c.end(s, shown.ID); shown.Command != "Query" || !strings.Contains(shown.Info, "scan") {
+			if c.end(s, shown.Id); shown.Command != "Query" || !strings.Contains(shown.Info, "scan") {
 				t.Errorf("the process list has %+v", shown)
 			}
 			if err := <-done; !errors.Is(err, c.want) {

@@ -208,7 +208,7 @@ func TestQueryEndsByKillOrWithItsClient(t *testing.T) {
 	answer := make(chan string)
 	go func() { answer <- serve(t.Context(), Options{Sessions: s}, queryPath, `{"stmt":"WAIT"}`) }()
 	<-e.waiting
-	s.Kill(s.ProcessList()[0].ID, true)
+	s.Kill(s.ProcessList()[0].Id, true)
 	if got := <-answer; !strings.Contains(got, "Query execution was interrupted") {
 		t.Errorf("after KILL QUERY: %s", got)
 	}

@@ -206,7 +206,7 @@ func TestChangeUser(t *testing.T) {
 		if own := s.BudgetOf(tt.user).used.Load(); own == 0 || own != s.StatementBytes() {
 			t.Errorf("%s holds %d of %d bytes", tt.user, own, s.StatementBytes())
 		}
-		if list := s.ProcessList(); list[0].User != tt.user || list[0].DB != tt.db || s.stmts.Load() != 1 {
+		if list := s.ProcessList(); list[0].User != tt.user || list[0].Db != tt.db || s.stmts.Load() != 1 {
 			t.Errorf("%s: %+v, %d statements", tt.user, list, s.stmts.Load())
 		}
 	}

@@ -25,7 +25,6 @@ type conn struct {
 	id      uint32
 	caps    uint32
 	charset uint8
-	user    string
 	attrs   map[string]string
 	tls     bool
 	session Session
@@ -65,21 +64,20 @@ type conn struct {
 	running bool
 	// beside is what a Local session does besides its commands, oldest first.
 	beside []*sideWork
-	// What the process list shows.
-	shownUser, db string
-	doing         byte
-	since         time.Time
-	info          [infoSize]byte
-	infoLen       int
+	// What the process list shows. Only the owner writes it, and so may read it without mu.
+	user, db string
+	doing    byte
+	since    time.Time
+	info     [infoSize]byte
+	infoLen  int
 	// infoNoBackslash is the SQL mode NO_BACKSLASH_ESCAPES of info.
 	infoNoBackslash bool
 }
 
 // loggedIn notes who the client is.
 func (c *conn) loggedIn(r *login) {
-	c.user = r.user
 	c.mu.Lock()
-	c.shownUser, c.db = r.user, r.db
+	c.user, c.db = r.user, r.db
 	c.mu.Unlock()
 }
 

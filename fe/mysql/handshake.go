@@ -16,7 +16,8 @@ const (
 	saltSize = 20
 	// handshakeLimit is the longest packet before login, in bytes:
 	// connection attributes may take 64 KiB.
-	handshakeLimit = 80 << 10
+	handshakeLimit   = 80 << 10
+	handshakeTimeout = 10 * time.Second
 )
 
 // serverCaps is what this server can do.
@@ -150,7 +151,7 @@ func (c *conn) readLogin(ctx context.Context) (*login, error) {
 			return nil, err
 		}
 		c.tls = true
-		if err := c.w.setReadBy(time.Now().Add(c.server.opt.HandshakeTimeout)); err != nil {
+		if err := c.w.setReadBy(time.Now().Add(handshakeTimeout)); err != nil {
 			return nil, err
 		}
 		if p, err = c.readSmall(); err != nil {

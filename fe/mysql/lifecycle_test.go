@@ -190,14 +190,14 @@ func TestKill(t *testing.T) {
 	inBubble(t, f, Options{}, func(t *testing.T, s *Server, p *pipes) {
 		c := logIn(t, p.dial(t), 0)
 		c.command(proto.COM_INIT_DB, []byte("shop")...)
-		id := s.ProcessList()[0].ID
+		id := s.ProcessList()[0].Id
 		if !s.Kill(id, true) { // nothing runs: nothing happens
 			t.Error("KILL QUERY of an idle connection")
 		}
 		c.send(proto.COM_QUERY, []byte("wait"))
 		time.Sleep(time.Second)
 		got := s.ProcessList()[0]
-		if got.Command != "Query" || got.Info != "wait" || got.DB != "shop" || got.User != "root" || time.Since(got.Since) != time.Second {
+		if got.Command != "Query" || got.Info != "wait" || got.Db != "shop" || got.User != "root" || time.Since(time.UnixMilli(got.SinceMs)) != time.Second {
 			t.Errorf("process list has %+v", got)
 		}
 		s.Kill(id, true)
@@ -304,7 +304,7 @@ func TestConnectionIDs(t *testing.T) {
 	inBubble(t, newFake(), Options{Number: func() uint8 { return 200 }}, func(t *testing.T, s *Server, p *pipes) {
 		for _, want := range []uint32{200<<24 | 1, 200<<24 | 2} {
 			logIn(t, p.dial(t), 0)
-			if list := s.ProcessList(); list[len(list)-1].ID != want {
+			if list := s.ProcessList(); list[len(list)-1].Id != want {
 				t.Errorf("connection %+v, want id %d", list[len(list)-1], want)
 			}
 		}

@@ -47,10 +47,10 @@ func TestLocalSessionsAreListedAndKilled(t *testing.T) {
 		s, ran := New(newFake(), Options{}), 0
 		err := s.Run(t.Context(), Login{User: "ann", DB: "d", Remote: &net.TCPAddr{}}, tt.sql, counted{each: func() {
 			p := s.ProcessList()[0]
-			if ran++; p.User != "ann" || p.DB != "d" || p.Command != "Query" || p.Info != "ONE" {
+			if ran++; p.User != "ann" || p.Db != "d" || p.Command != "Query" || p.Info != "ONE" {
 				t.Errorf("%s: listed as %+v", tt.name, p)
 			}
-			tt.during(s, p.ID)
+			tt.during(s, p.Id)
 		}})
 		if ran != tt.ran || !strings.Contains(fmt.Sprint(err), tt.err) || s.Connections() != 0 {
 			t.Errorf("%s: %d statements ran, %d connections are left: %v", tt.name, ran, s.Connections(), err)

@@ -4,30 +4,17 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	proto "github.com/go-mysql-org/go-mysql/mysql"
 
+	"dorisgo/rpc/fepb"
 	"dorisgo/sql/token"
 )
 
 // infoSize is how much of a statement's text the process list keeps.
 const infoSize = 1024
-
-// ProcessInfo is a row of the process list.
-type ProcessInfo struct {
-	ID   uint32
-	User string
-	// Host is the client's address with its port.
-	Host string
-	DB   string
-	// Command is Sleep between commands, else Query, Execute, ...
-	Command string
-	// Since is when the command began, or the last one ended.
-	Since time.Time
-	// Info is the beginning of the statement's text without its secrets, empty between commands.
-	Info string
-}
 
 // commandNames are how SHOW PROCESSLIST calls commands. All others are "Other".
 var commandNames = map[byte]string{
@@ -104,17 +91,17 @@ func (c *conn) leave() {
 	c.mu.Unlock()
 }
 
-func (c *conn) process() ProcessInfo {
+func (c *conn) process() *fepb.Process {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	p := ProcessInfo{
-		ID: c.id, User: c.shownUser, Host: c.remote, DB: c.db,
-		Command: cmp.Or(commandNames[c.doing], "Other"), Since: c.since, Info: string(withoutSecrets(c.info[:c.infoLen], c.infoNoBackslash)),
-	}
+	doing, since, info := c.doing, c.since, string(withoutSecrets(c.info[:c.infoLen], c.infoNoBackslash))
 	if !c.running && len(c.beside) > 0 {
-		p.Command, p.Since, p.Info = commandNames[proto.COM_QUERY], c.beside[0].since, c.beside[0].info
+		doing, since, info = proto.COM_QUERY, c.beside[0].since, c.beside[0].info
 	}
-	return p
+	return &fepb.Process{
+		Id: c.id, User: c.user, Host: c.remote, Db: c.db,
+		Command: cmp.Or(commandNames[doing], "Other"), SinceMs: since.UnixMilli(), Info: strings.ToValidUTF8(info, "?"),
+	}
 }
 
 func withoutSecrets(info []byte, noBackslash bool) []byte {
@@ -126,14 +113,14 @@ func withoutSecrets(info []byte, noBackslash bool) []byte {
 }
 
 // ProcessList is the connections that have logged in or are about to, by id.
-func (s *Server) ProcessList() []ProcessInfo {
+func (s *Server) ProcessList() []*fepb.Process {
 	s.mu.Lock()
-	list := make([]ProcessInfo, 0, len(s.conns))
+	list := make([]*fepb.Process, 0, len(s.conns))
 	for _, c := range s.conns {
 		list = append(list, c.process())
 	}
 	s.mu.Unlock()
-	slices.SortFunc(list, func(a, b ProcessInfo) int { return int(a.ID) - int(b.ID) })
+	slices.SortFunc(list, func(a, b *fepb.Process) int { return cmp.Compare(a.Id, b.Id) })
 	return list
 }
 

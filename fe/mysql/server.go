@@ -53,8 +53,6 @@ type Options struct {
 	// MaxPreparedStmts bounds the prepared statements of all connections.
 	// Default: no limit.
 	MaxPreparedStmts int
-	// HandshakeTimeout bounds login. Default 10 s.
-	HandshakeTimeout time.Duration
 	// ReadTimeout is how long a client may pause inside a packet, WriteTimeout
 	// how long it may leave output unread. Default 60 s each.
 	ReadTimeout, WriteTimeout time.Duration
@@ -103,7 +101,6 @@ func New(h Handler, opt Options) *Server {
 		opt.Version = func() string { return "5.7.99" }
 	}
 	opt.AuthPlugin = cmp.Or(opt.AuthPlugin, proto.AUTH_NATIVE_PASSWORD)
-	opt.HandshakeTimeout = cmp.Or(opt.HandshakeTimeout, 10*time.Second)
 	opt.ReadTimeout = cmp.Or(opt.ReadTimeout, time.Minute)
 	opt.WriteTimeout = cmp.Or(opt.WriteTimeout, time.Minute)
 	s := &Server{
@@ -189,7 +186,7 @@ func (s *Server) newID() uint32 {
 func (s *Server) newConn(nc net.Conn) *conn {
 	now := time.Now()
 	c := &conn{
-		server: s, w: newWire(nc, &s.budget, s.opt.HandshakeTimeout, s.opt.HandshakeTimeout),
+		server: s, w: newWire(nc, &s.budget, handshakeTimeout, handshakeTimeout),
 		stmts: make(map[uint32]*prepared), active: now, nc: nc, remote: nc.RemoteAddr().String(),
 		origin: origin.Of(nc.RemoteAddr(), nc.LocalAddr()), doing: proto.COM_CONNECT, since: now,
 	}
@@ -252,9 +249,9 @@ func (s *Server) serve(c *conn) {
 		}
 		s.remove(c)
 	}()
-	err := c.w.setReadBy(time.Now().Add(s.opt.HandshakeTimeout))
+	err := c.w.setReadBy(time.Now().Add(handshakeTimeout))
 	if err == nil {
-		ctx, cancel := context.WithTimeout(c.ctx, s.opt.HandshakeTimeout)
+		ctx, cancel := context.WithTimeout(c.ctx, handshakeTimeout)
 		err = c.handshake(ctx)
 		cancel()
 		if err == nil {

@@ -37,7 +37,7 @@ func showProcesslist(ctx context.Context, s *request, _ *ddl.Show) (*Result, err
 				itoa(max(0, int64(time.Since(time.UnixMilli(p.SinceMs)).Seconds()))), "", "", p.Info, host, ""})
 		}
 	}
-	add(s.Cluster.Host, s.Cluster.ProcessList())
+	add(s.Cluster.Host, s.Cluster.Processes.ProcessList())
 	askOthers(ctx, s, "connections", cluster.Frontends.Processes, add)
 	return r, nil
 }
