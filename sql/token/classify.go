@@ -18,23 +18,6 @@ const (
 	Command
 )
 
-var classNames = [...]string{"empty", "query", "insert", "update", "delete", "command"}
-
-// String is the class' name in logs and metrics.
-func (c Class) String() string { return classNames[c] }
-
-var classWords = []struct {
-	word  string
-	class Class
-}{
-	{"INSERT", Insert},
-	{"REPLACE", Insert},
-	{"SELECT", Query},
-	{"VALUES", Query},
-	{"UPDATE", Update},
-	{"DELETE", Delete},
-}
-
 // Classify looks at the first token after blanks, comments and semicolons.
 func Classify(sql []byte) Class { return ClassifyMode(sql, false) }
 
@@ -48,17 +31,16 @@ func ClassifyMode(sql []byte, noBackslash bool) Class {
 	switch {
 	case t.Kind == EOF:
 		return Empty
-	case t.Is(sql, '('):
+	case t.IsWord(sql, "INSERT"), t.IsWord(sql, "REPLACE"):
+		return Insert
+	case t.IsWord(sql, "SELECT"), t.IsWord(sql, "VALUES"), t.Is(sql, '('):
 		return Query
-	case t.Kind != Word:
-		return Command
+	case t.IsWord(sql, "UPDATE"):
+		return Update
+	case t.IsWord(sql, "DELETE"):
+		return Delete
 	case t.IsWord(sql, "WITH"):
 		return afterWith(l)
-	}
-	for _, w := range classWords {
-		if EqualFold(sql[t.Pos:t.End], w.word) {
-			return w.class
-		}
 	}
 	return Command
 }

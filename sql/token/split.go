@@ -51,14 +51,7 @@ var notable = [256]bool{';': true, '?': true, '\'': true, '"': true, '`': true, 
 
 // OnlyBlank reports whether a text has no token but semicolons, as what may
 // follow the one statement of a packet.
-func OnlyBlank(sql []byte) bool {
-	l := Lexer{Src: sql}
-	t := l.Next()
-	for t.Is(sql, ';') {
-		t = l.Next()
-	}
-	return t.Kind == EOF
-}
+func OnlyBlank(sql []byte) bool { return Classify(sql) == Empty }
 
 // Params counts the question marks outside quotes and comments: the number of
 // parameters of a statement to be prepared.

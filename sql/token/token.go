@@ -36,17 +36,6 @@ const (
 	Unterminated
 )
 
-var kindNames = [...]string{
-	EOF: "<EOF>", Word: "word", Quoted: "quoted name", String: "string",
-	Integer: "integer", Number: "number", HexNumber: "hexadecimal number",
-	HexString: "hexadecimal string", UserVar: "user variable",
-	SysVar: "system variable", Param: "?", Punct: "sign",
-	Unterminated: "unterminated text",
-}
-
-// String is the kind's name in error texts.
-func (k Kind) String() string { return kindNames[k] }
-
 // Token is a piece of a text: text[Pos:End].
 type Token struct {
 	Kind     Kind

@@ -6,6 +6,14 @@ import (
 	"testing"
 )
 
+var kindNames = [...]string{
+	EOF: "<EOF>", Word: "word", Quoted: "quoted name", String: "string",
+	Integer: "integer", Number: "number", HexNumber: "hexadecimal number",
+	HexString: "hexadecimal string", UserVar: "user variable",
+	SysVar: "system variable", Param: "?", Punct: "sign",
+	Unterminated: "unterminated text",
+}
+
 // kinds is the text of each token with its kind, for tables.
 func kinds(sql string, noBackslash bool) []string {
 	l := Lexer{Src: []byte(sql), NoBackslash: noBackslash}
@@ -15,7 +23,7 @@ func kinds(sql string, noBackslash bool) []string {
 		if t.Kind == EOF {
 			return out
 		}
-		out = append(out, t.Kind.String()+" "+sql[t.Pos:t.End])
+		out = append(out, kindNames[t.Kind]+" "+sql[t.Pos:t.End])
 	}
 }
 
@@ -109,7 +117,7 @@ func TestClassify(t *testing.T) {
 		"/*+ SET_VAR(a=1) */ insert into t":                         Insert,
 	} {
 		if got := Classify([]byte(sql)); got != want {
-			t.Errorf("%q is %s, want %s", sql, got, want)
+			t.Errorf("%q is of class %d, want %d", sql, got, want)
 		}
 	}
 }
