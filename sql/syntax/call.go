@@ -15,28 +15,20 @@ type arity struct {
 }
 
 // arities are those that belong to MySQL's grammar: another number of arguments is a syntax error.
-var arities = func() map[string]arity {
-	m := map[string]arity{}
-	for names, a := range map[string]arity{
-		`sum avg min max any_value bit_and bit_or bit_xor std stddev stddev_pop stddev_samp var_pop var_samp
-		variance json_arrayagg json_depth json_quote json_unquote json_valid`: {min: 1, max: 1},
-		"adddate subdate date_add date_sub json_objectagg": {min: 2, max: 2},
-		"insert":                {min: 4, max: 4},
-		"json_keys json_length": {min: 1, max: 2},
-		"locate mid substr substring regexp_like": {min: 2, max: 3},
-		"char group_concat if mod replace trim":   {min: 1},
-		"json_contains json_extract json_remove":  {min: 2},
-		"regexp_substr":                           {min: 2, max: 5},
-		"regexp_replace":                          {min: 3, max: 6},
-		"json_object":                             {pairs: true},
-		"json_insert json_replace json_set":       {min: 3, pairs: true},
-	} {
-		for name := range setOf(names) {
-			m[name] = a
-		}
-	}
-	return m
-}()
+var arities = byWord(map[string]arity{
+	`sum avg min max any_value bit_and bit_or bit_xor std stddev stddev_pop stddev_samp var_pop var_samp
+	variance json_arrayagg json_depth json_quote json_unquote json_valid`: {min: 1, max: 1},
+	"adddate subdate date_add date_sub json_objectagg": {min: 2, max: 2},
+	"insert":                {min: 4, max: 4},
+	"json_keys json_length": {min: 1, max: 2},
+	"locate mid substr substring regexp_like": {min: 2, max: 3},
+	"char group_concat if mod replace trim":   {min: 1},
+	"json_contains json_extract json_remove":  {min: 2},
+	"regexp_substr":                           {min: 2, max: 5},
+	"regexp_replace":                          {min: 3, max: 6},
+	"json_object":                             {pairs: true},
+	"json_insert json_replace json_set":       {min: 3, pairs: true},
+})
 
 // synonyms are other names of functions.
 var synonyms = map[string]string{

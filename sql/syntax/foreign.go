@@ -28,35 +28,27 @@ const (
 )
 
 // foreignFuncs has the advice for each lower-case name.
-var foreignFuncs = func() map[string]string {
-	m := map[string]string{}
-	for names, advice := range map[string]string{
-		"time_bucket date_bin date_bucket timestamp_floor timestamp_trunc time_floor time_slice timeslot tumble": usePeriods,
+var foreignFuncs = byWord(map[string]string{
+	"time_bucket date_bin date_bucket timestamp_floor timestamp_trunc time_floor time_slice timeslot tumble": usePeriods,
 
-		"time_bucket_gapfill date_bin_gapfill locf interpolate":                   useFilling,
-		"generate_series long_sequence timestamp_sequence":                        useNumbers,
-		"last last_row argmax arg_max anylast selector_last":                      "use max_by(x, time)",
-		"first argmin arg_min selector_first":                                     "use min_by(x, time)",
-		"quantile quantiles quantile_cont percentile_cont approx_percentile":      useQuantile,
-		"rate irate increase delta difference derivative non_negative_derivative": "subtract lag(x) OVER (PARTITION BY id ORDER BY time) from x",
+	"time_bucket_gapfill date_bin_gapfill locf interpolate":                   useFilling,
+	"generate_series long_sequence timestamp_sequence":                        useNumbers,
+	"last last_row argmax arg_max anylast selector_last":                      "use max_by(x, time)",
+	"first argmin arg_min selector_first":                                     "use min_by(x, time)",
+	"quantile quantiles quantile_cont percentile_cont approx_percentile":      useQuantile,
+	"rate irate increase delta difference derivative non_negative_derivative": "subtract lag(x) OVER (PARTITION BY id ORDER BY time) from x",
 
-		"moving_average":                 "use avg(x) OVER (ORDER BY time RANGE INTERVAL 5 MINUTE PRECEDING)",
-		"countif count_if sumif avgif":   useCase,
-		"unnest arrayjoin":               useExplode,
-		"epoch tounixtimestamp":          useEpoch,
-		"totimezone to_timezone":         useZone,
-		"to_timestamp todatetime todate": "use from_unixtime(seconds), str_to_date(text, format) or CAST",
-		"dateadd":                        "use date_add(time, INTERVAL 1 HOUR)",
-		"uniq uniqexact count_distinct":  "use count(DISTINCT x)",
-		"to_ipv4 to_ipv6":                useAddressTexts,
-		"mean":                           "use avg(x)",
-	} {
-		for name := range setOf(names) {
-			m[name] = advice
-		}
-	}
-	return m
-}()
+	"moving_average":                 "use avg(x) OVER (ORDER BY time RANGE INTERVAL 5 MINUTE PRECEDING)",
+	"countif count_if sumif avgif":   useCase,
+	"unnest arrayjoin":               useExplode,
+	"epoch tounixtimestamp":          useEpoch,
+	"totimezone to_timezone":         useZone,
+	"to_timestamp todatetime todate": "use from_unixtime(seconds), str_to_date(text, format) or CAST",
+	"dateadd":                        "use date_add(time, INTERVAL 1 HOUR)",
+	"uniq uniqexact count_distinct":  "use count(DISTINCT x)",
+	"to_ipv4 to_ipv6":                useAddressTexts,
+	"mean":                           "use avg(x)",
+})
 
 func (p *parser) refuseForeignFunc(name string) {
 	advice := foreignFuncs[name]

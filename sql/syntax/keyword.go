@@ -48,6 +48,17 @@ func setOf(words string) map[string]bool {
 	return set
 }
 
+// byWord gives each word of a key the key's value.
+func byWord[V any](groups map[string]V) map[string]V {
+	m := map[string]V{}
+	for words, v := range groups {
+		for w := range strings.FieldsSeq(words) {
+			m[w] = v
+		}
+	}
+	return m
+}
+
 // lookup finds a word in any case among keys in upper case, without allocating.
 func lookup[V any](m map[string]V, word string) (v V) {
 	var upper [24]byte

@@ -300,13 +300,6 @@ func (p *parser) unquote(noBackslash bool) string {
 	return string(token.Unquote(nil, quoted, noBackslash))
 }
 
-func (p *parser) integer() string {
-	if p.tok.Kind != token.Integer {
-		p.wrong("integer")
-	}
-	return p.next()
-}
-
 // TooDeep is the format of the error about MaxDepth. Chains look flat to their writer, so it names them.
 const TooDeep = "the statement nests deeper than %d levels. Each UNION, INTERSECT or EXCEPT in a chain is a level, as is each operator " +
 	"of a + b + …: put parts of a long chain in parentheses"

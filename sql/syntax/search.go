@@ -1,18 +1,6 @@
 package syntax
 
-import (
-	"strings"
-
-	"dorisgo/sql/token"
-)
-
-// search reads the rest of a MATCH operator.
-func search(p *parser, o *operator, left Expr) Expr {
-	if strings.HasPrefix(o.spelling, "NOT ") {
-		return negated(p, o, left)
-	}
-	return binary(p, o, left)
-}
+import "dorisgo/sql/token"
 
 // searchWords are operators that are not reserved, afterItem what may follow the alias of a column.
 var (

@@ -214,7 +214,10 @@ func (p *parser) tableName() *TableName {
 }
 
 func (p *parser) tabletID() int64 {
-	text := p.integer()
+	if p.tok.Kind != token.Integer {
+		p.wrong("integer")
+	}
+	text := p.next()
 	id, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
 		p.fail(doriserr.Analysis, "%s is not the id of a tablet", text)
