@@ -16,7 +16,7 @@ import (
 func (u *User) CheckStatement(stmt ddl.Statement) error {
 	own := ddl.UserName{Name: u.Vars.User, Host: "%"}
 	switch st := stmt.(type) { // one's own account, by name
-	case *ddl.SetPassword:
+	case *ddl.AlterUser:
 		if st.User != nil && *st.User == own {
 			st.User = nil
 		}

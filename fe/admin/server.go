@@ -169,8 +169,6 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 		return s.createUser(st)
 	case *ddl.DropUser:
 		return s.dropUser(st)
-	case *ddl.SetPassword:
-		return s.alterUser(&ddl.AlterUser{User: st.User, IfExists: st.IfExists, Password: &st.Password})
 	case *ddl.AlterUser:
 		return s.alterUser(st)
 	case *ddl.CreateRole:

@@ -57,7 +57,7 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *outpu
 		return s.txns.savepoint(st, w)
 	case *ddl.LockTables:
 		return w.acknowledge(s.txns.commitOpen(ctx, w))
-	case *ddl.UnlockTables, *ddl.Sync, *ddl.Switch:
+	case *ddl.NoOp:
 		return w.OK(0, 0, "")
 	case *ddl.LeftOut:
 		if st.Warning != "" {
@@ -103,7 +103,7 @@ func (s *Session) command(ctx context.Context, id [16]byte, sql []byte, w *outpu
 // statement's privilege.
 func authorize(ctx context.Context, user *access.User, stmt ddl.Statement) (err error) {
 	switch stmt.(type) {
-	case *ddl.Set, *ddl.Do, *ddl.Begin, *ddl.Commit, *ddl.Rollback, *ddl.Savepoint, *ddl.LockTables, *ddl.UnlockTables, *ddl.Sync, *ddl.Switch, *ddl.LeftOut, *ddl.Kill, *ddl.Explain:
+	case *ddl.Set, *ddl.Do, *ddl.Begin, *ddl.Commit, *ddl.Rollback, *ddl.Savepoint, *ddl.LockTables, *ddl.NoOp, *ddl.LeftOut, *ddl.Kill, *ddl.Explain:
 	case *ddl.Use, *ddl.Describe:
 		err = user.CatchUp(ctx)
 	case *ddl.AdminSetConfig, *ddl.DescribeFunction: // a frontend's own keys can be set without a leader

@@ -19,8 +19,8 @@ func (s *Session) checkExpired(sql []byte) error {
 	}
 	stmt, _ := ddl.ParseMode(string(sql), s.vars.NoBackslashEscapes()) // anything else is refused
 	switch st := stmt.(type) {
-	case *ddl.SetPassword:
-		if st.User == nil || st.User.Name == s.vars.User {
+	case *ddl.AlterUser:
+		if st.OnlyPassword() && (st.User == nil || st.User.Name == s.vars.User) {
 			return nil
 		}
 	case *ddl.Set:

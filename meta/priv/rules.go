@@ -61,7 +61,6 @@ var rules = []Rule{
 	{"CANCEL LOAD", within, []Privilege{Load}}, // into a table that the user may load
 	{"CLEAN LABEL OF LOST ROWS", cluster, []Privilege{Admin}},
 	{"USE", within, objects},
-	{"SWITCH", login, nil},
 	{"DESCRIBE", table, objects},
 	{"DESCRIBE FUNCTION", login, nil}, // and what the function needs
 	{"READ LOCAL FILES", cluster, []Privilege{Admin}},
@@ -75,7 +74,6 @@ var rules = []Rule{
 	{"ROLLBACK", login, nil},
 	{"SAVEPOINT", login, nil},
 	{"LOCK TABLES", login, nil},
-	{"UNLOCK TABLES", login, nil},
 	{"SYNC", login, nil},
 	{"KILL", login, nil}, // connections of one's own
 	{"KILL OTHERS", cluster, []Privilege{Admin}},

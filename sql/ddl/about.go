@@ -146,11 +146,7 @@ func others(s Statement) string {
 		return "SAVEPOINT"
 	case *LockTables:
 		return "LOCK TABLES"
-	case *UnlockTables:
-		return "UNLOCK TABLES"
-	case *Switch:
-		return "SWITCH"
-	case *Sync, *LeftOut: // which have no effect
+	case *NoOp, *LeftOut: // which have no effect
 		return "SYNC"
 	case *Kill:
 		return "KILL"
@@ -162,9 +158,7 @@ func others(s Statement) string {
 		if s.Properties {
 			return "SET PROPERTY"
 		}
-		return "ALTER USER"
-	case *SetPassword:
-		if s.User == nil {
+		if s.User == nil && s.OnlyPassword() {
 			return "SET PASSWORD"
 		}
 		return "ALTER USER"

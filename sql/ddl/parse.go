@@ -86,9 +86,9 @@ var firstWords = map[string]func(*parser) Statement{
 	"STOP":      func(p *parser) Statement { return p.setRoutineState("STOP", meta.RoutineStopped) },
 	"LOCK":      (*parser).lock,
 	"UNLOCK":    (*parser).unlock,
-	"SWITCH":    func(p *parser) Statement { p.internal(p.Name()); return &Switch{} },
+	"SWITCH":    func(p *parser) Statement { p.internal(p.Name()); return &NoOp{} },
 	"DO":        (*parser).do,
-	"SYNC":      func(*parser) Statement { return &Sync{} },
+	"SYNC":      func(*parser) Statement { return &NoOp{} },
 }
 
 // refusedWords start statements of Doris and MySQL that dorisgo has not.

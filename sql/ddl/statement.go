@@ -93,9 +93,6 @@ type AlterTableSet struct {
 // Use is USE [catalog.]db.
 type Use struct{ Database string }
 
-// Switch is SWITCH internal: the session stays in the only catalog.
-type Switch struct{}
-
 // DescribeFunction is DESC FUNCTION with the text of a table function's call.
 type DescribeFunction struct {
 	Call string
@@ -142,15 +139,7 @@ type DropUser struct {
 	IfExists bool
 }
 
-// SetPassword is SET PASSWORD [FOR user] = ..., and ALTER USER ... IDENTIFIED
-// BY. User is nil for the session's own account.
-type SetPassword struct {
-	User     *UserName
-	IfExists bool
-	Password Password
-}
-
-// AlterUser is ALTER USER with options, or SET PROPERTY. User is nil for the session's own account, and
+// AlterUser is ALTER USER, SET PASSWORD or SET PROPERTY. User is nil for the session's own account, and
 // Password is nil if it stays.
 type AlterUser struct {
 	User     *UserName
@@ -160,6 +149,9 @@ type AlterUser struct {
 	// Properties says that the statement is SET PROPERTY.
 	Properties bool
 }
+
+// OnlyPassword reports whether the statement sets a password and nothing else.
+func (s *AlterUser) OnlyPassword() bool { return s.Password != nil && s.Options == nil }
 
 // CreateRole is CREATE ROLE.
 type CreateRole struct {
@@ -289,13 +281,11 @@ type Kill struct {
 	ID    int64
 }
 
-// LockTables and UnlockTables are accepted and lock nothing, as in Doris. Sync does
-// nothing either: what it waits for in Doris, each read does here.
-type (
-	LockTables   struct{}
-	UnlockTables struct{}
-	Sync         struct{}
-)
+// LockTables is accepted and locks nothing, as in Doris.
+type LockTables struct{}
+
+// NoOp is UNLOCK TABLES, SWITCH to the only catalog, or SYNC: what that waits for in Doris, each read does here.
+type NoOp struct{}
 
 // AlterTableKeys is ALTER TABLE ... DISABLE|ENABLE KEYS, which stands around the
 // rows in MySQL's dumps. There are no such keys to switch off.

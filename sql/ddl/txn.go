@@ -92,7 +92,7 @@ func (p *parser) lock() Statement {
 
 func (p *parser) unlock() Statement {
 	p.expectOne("TABLES", "TABLES", "TABLE")
-	return &UnlockTables{}
+	return &NoOp{}
 }
 
 // clean reads what follows CLEAN.

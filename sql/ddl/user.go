@@ -80,11 +80,7 @@ func (p *parser) alterUser() Statement {
 		s.Password = new(p.identified())
 	}
 	s.Options = p.userOptions()
-	switch {
-	case s.Options != nil:
-	case s.Password != nil:
-		return &SetPassword{User: s.User, IfExists: s.IfExists, Password: *s.Password}
-	default:
+	if s.Options == nil && s.Password == nil {
 		p.refuse("ALTER USER ...", "IDENTIFIED")
 	}
 	return s
@@ -92,7 +88,7 @@ func (p *parser) alterUser() Statement {
 
 // setPassword reads what follows SET PASSWORD.
 func (p *parser) setPassword() Statement {
-	s := &SetPassword{}
+	s := &AlterUser{Password: &Password{}}
 	if p.Accept("FOR") {
 		s.User = p.userOrMe()
 	}
