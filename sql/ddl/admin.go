@@ -2,6 +2,7 @@ package ddl
 
 import (
 	"strconv"
+	"strings"
 
 	"dorisgo/sql/token"
 )
@@ -65,28 +66,17 @@ func (p *parser) tabletID() int64 {
 	return id
 }
 
-// systemActions maps the words after ALTER SYSTEM. Longer ones come first.
-var systemActions = []struct {
-	words  []string
-	action SystemAction
-}{
-	{[]string{"ADD", "BACKEND"}, AddBackend},
-	{[]string{"ADD", "FOLLOWER"}, AddFollower},
-	{[]string{"ADD", "OBSERVER"}, AddObserver},
-	{[]string{"DROPP", "BACKEND"}, DropBackendForce},
-	{[]string{"DROP", "BACKEND"}, DropBackend},
-	{[]string{"DROP", "FOLLOWER"}, DropFollower},
-	{[]string{"DROP", "OBSERVER"}, DropObserver},
-	{[]string{"DECOMMISSION", "BACKEND"}, DecommissionBackend},
-	{[]string{"MODIFY", "BACKEND"}, ModifyBackend},
-	{[]string{"TRANSFER", "MASTER", "TO"}, TransferMaster},
+// systemActions may follow ALTER SYSTEM.
+var systemActions = []SystemAction{
+	AddBackend, DropBackend, DropBackendForce, DecommissionBackend, ModifyBackend,
+	AddFollower, DropFollower, AddObserver, DropObserver, TransferMaster,
 }
 
 // alterSystem reads what follows ALTER SYSTEM.
 func (p *parser) alterSystem() Statement {
 	for _, a := range systemActions {
-		if p.Accept(a.words...) {
-			return p.nodes(a.action)
+		if p.Accept(strings.Fields(string(a))...) {
+			return p.nodes(a)
 		}
 	}
 	p.refuse("ALTER SYSTEM", "{'ADD', 'DECOMMISSION', 'DROP', 'DROPP', 'MODIFY', 'TRANSFER'}")
@@ -108,38 +98,33 @@ func (p *parser) nodes(a SystemAction) Statement {
 
 // node reads a host in quotes, or an id.
 func (p *parser) node() string {
-	if t := p.Peek(); t.Kind == token.Integer {
-		p.Next()
-		return string(p.Text(t))
+	if p.Peek().Kind == token.Integer {
+		return string(p.Text(p.Next()))
 	}
 	return p.Str()
 }
 
 // cancel reads what follows CANCEL.
 func (p *parser) cancel() Statement {
-	if p.Accept("LOAD") {
-		return p.cancelLoad()
-	}
-	if p.IsWord("BACKUP", "RESTORE") {
-		return p.cancelBackup()
-	}
-	if p.Accept("ALTER", "TABLE", "COLUMN") {
-		return p.cancelAlter()
-	}
-	if p.Accept("BUILD", "INDEX", "ON") {
+	switch {
+	case p.Accept("LOAD"):
+		s := &CancelLoad{DB: p.fromDatabase()}
+		p.Expect("WHERE", "LABEL")
+		p.ExpectSign('=')
+		s.Label = p.Str()
+		return s
+	case p.Accept("BACKUP"):
+		return &CancelBackup{DB: p.fromDatabase()}
+	case p.Accept("RESTORE"):
+		return &CancelBackup{DB: p.fromDatabase(), Restore: true}
+	case p.Accept("ALTER", "TABLE", "COLUMN"):
+		p.Expect("FROM")
+		return &CancelAlter{Name: p.table(), Jobs: p.jobs()}
+	case p.Accept("BUILD", "INDEX", "ON"):
 		return &CancelBuildIndex{Name: p.table(), Jobs: p.jobs()}
+	case p.Accept("DECOMMISSION", "BACKEND"):
+		return p.nodes(CancelDecommission)
 	}
-	if !p.Accept("DECOMMISSION", "BACKEND") {
-		p.refuse("CANCEL", "{'ALTER', 'DECOMMISSION', 'LOAD'}")
-	}
-	return p.nodes(CancelDecommission)
-}
-
-// cancelLoad reads what follows CANCEL LOAD.
-func (p *parser) cancelLoad() Statement {
-	s := &CancelLoad{DB: p.fromDatabase()}
-	p.Expect("WHERE", "LABEL")
-	p.ExpectSign('=')
-	s.Label = p.Str()
-	return s
+	p.refuse("CANCEL", "{'ALTER', 'DECOMMISSION', 'LOAD'}")
+	return nil
 }

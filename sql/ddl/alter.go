@@ -30,11 +30,6 @@ type CancelAlter struct {
 	Jobs []int64
 }
 
-func (p *parser) cancelAlter() Statement {
-	p.Expect("FROM")
-	return &CancelAlter{Name: p.table(), Jobs: p.jobs()}
-}
-
 // jobs reads [(job, ...)].
 func (p *parser) jobs() []int64 {
 	if !p.IsSign('(') {
@@ -87,7 +82,7 @@ func (p *parser) alterDefinition(name TableName) Statement {
 			}
 			seconds, err := strconv.ParseInt(kv.Value, 10, 32)
 			if err != nil || seconds < 1 {
-				p.Fail(doriserr.New(doriserr.BadProperty, "Invalid timeout format: %s is not a positive number of seconds", token.Shown([]byte(kv.Value))))
+				p.badProperty("Invalid timeout format: %s is not a positive number of seconds", token.Shown([]byte(kv.Value)))
 			}
 			s.Timeout = time.Duration(seconds) * time.Second
 		}

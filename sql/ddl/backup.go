@@ -47,7 +47,7 @@ var backupName = regexp.MustCompile(`^[-\w]+$`)
 
 func (p *parser) checkBackupName(name string) string {
 	if len(name) > 128 || !backupName.MatchString(name) {
-		p.Fail(doriserr.New(doriserr.Analysis, "invalid name %.140q: use up to 128 ASCII letters, digits, _ and -", name))
+		p.Fail(analysis("invalid name %.140q: use up to 128 ASCII letters, digits, _ and -", name))
 	}
 	return name
 }
@@ -103,10 +103,6 @@ func (p *parser) dropSnapshot() Statement {
 	return s
 }
 
-func (p *parser) cancelBackup() Statement {
-	return &CancelBackup{Restore: p.AcceptOne("BACKUP", "RESTORE") == "RESTORE", DB: p.fromDatabase()}
-}
-
 // backup reads what follows BACKUP, whose direction is TO, or RESTORE.
 func (p *parser) backup(direction string) Statement {
 	if p.Accept("GLOBAL") {
@@ -145,9 +141,7 @@ func (p *parser) backupTable(j *meta.BackupJob) meta.BackupTable {
 	}
 	if t.Partitions = p.partitionNames(); j.Restore && p.Accept("AS") {
 		t.Alias = p.Name()
-		if err := CheckTableName(t.Alias); err != nil {
-			p.Fail(err)
-		}
+		p.Must(CheckTableName(t.Alias))
 	}
 	return t
 }
@@ -168,9 +162,8 @@ func (p *parser) backupProperties(j *meta.BackupJob) (reserve bool) {
 		case key == "backup_timestamp":
 			j.Timestamp = kv.Value
 		case key == "replication_num", key == "replication_allocation":
-			if j.ReplicationNum, err = prop.Replicas(key, kv.Value); err != nil {
-				p.Fail(err)
-			}
+			j.ReplicationNum, err = prop.Replicas(key, kv.Value)
+			p.Must(err)
 		case key == "reserve_replica" && flag:
 			reserve = is("true")
 		case key == "reserve_dynamic_partition_enable" && flag:

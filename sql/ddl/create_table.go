@@ -291,9 +291,8 @@ func (p *parser) bareDefault() *meta.Default {
 		if t.Is(p.Src, '[') && p.AcceptSign(']') {
 			return literal("[]")
 		}
-		if n := p.Peek(); t.Is(p.Src, '-') && (n.Kind == token.Integer || n.Kind == token.Number) {
-			p.Next()
-			return literal("-" + string(p.Text(n)))
+		if t.Is(p.Src, '-') && p.Peek().IsNumber() {
+			return literal("-" + string(p.Text(p.Next())))
 		}
 	case token.Word:
 		switch w := upper(p.Text(t)); w {

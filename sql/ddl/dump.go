@@ -107,13 +107,12 @@ func (p *parser) generated(c *ColumnDef) {
 	}
 	p.Accept("GENERATED", "ALWAYS")
 	p.Expect("AS")
+	c.Generated = true
 	if p.Accept("ROW", "START") || p.Accept("ROW", "END") { // of a table with SYSTEM VERSIONING
-		c.Generated = true
 		return
 	}
 	text := p.expression()
 	p.AcceptOne("VIRTUAL", "STORED", "PERSISTENT")
-	c.Generated = true
 	c.Lost = append(c.Lost, "a generated column becomes an ordinary one, which is NULL unless the dump has its values: UPDATE can set it to "+text)
 }
 

@@ -31,9 +31,7 @@ var negations = map[syntax.Op]syntax.Op{syntax.NotIn: syntax.In, syntax.NotLike:
 
 func (p *parser) filter() *Filter {
 	cond, err := syntax.ReadExpr(&p.Lexer)
-	if err != nil {
-		p.Fail(err)
-	}
+	p.Must(err)
 	return p.filterOf(cond)
 }
 

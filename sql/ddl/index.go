@@ -192,13 +192,7 @@ func (p *parser) reference() *meta.Reference {
 }
 
 func (p *parser) referenceAction() string {
-	for _, action := range []string{"CASCADE", "RESTRICT", "NO ACTION", "SET NULL", "SET DEFAULT"} {
-		if p.Accept(strings.Fields(action)...) {
-			return action
-		}
-	}
-	p.Wrong(p.Peek(), "{'CASCADE', 'NO', 'RESTRICT', 'SET'}")
-	return ""
+	return p.expectOne("{'CASCADE', 'NO', 'RESTRICT', 'SET'}", "CASCADE", "RESTRICT", "NO ACTION", "SET NULL", "SET DEFAULT")
 }
 
 // columnIndex reads a key or a constraint among the clauses of a column.

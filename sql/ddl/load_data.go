@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 
-	"dorisgo/doriserr"
 	"dorisgo/sql/token"
 )
 
@@ -28,7 +27,7 @@ func (p *parser) loadData() Statement {
 		p.refuse("LOAD", "DATA")
 	}
 	if p.IsWord("INFILE") {
-		p.Fail(doriserr.New(doriserr.Unsupported, "LOAD DATA from a file on the server is not supported: use LOAD DATA LOCAL INFILE"))
+		p.refuseWithAdvice("LOAD DATA from a file on the server", "use LOAD DATA LOCAL INFILE")
 	}
 	p.Expect("LOCAL", "INFILE")
 	s := &LoadData{File: p.Str(), Settings: map[string]string{}}
@@ -55,7 +54,7 @@ func (p *parser) loadData() Statement {
 	for _, prop := range p.optionalProperties() {
 		key := strings.ToLower(prop.Key)
 		if !slices.Contains(loadProperties, key) {
-			p.Fail(doriserr.New(doriserr.BadProperty, "unknown property %s: LOAD DATA takes %s", prop.Key, strings.Join(loadProperties, ", ")))
+			p.badProperty("unknown property %s: LOAD DATA takes %s", prop.Key, strings.Join(loadProperties, ", "))
 		}
 		s.Settings[key] = prop.Value
 	}
@@ -105,7 +104,7 @@ func (p *parser) loadFields() (fields []string) {
 	}
 	for more := true; more; more = p.AcceptSign(',') {
 		if p.Peek().Kind != token.UserVar {
-			fields = append(fields, string(token.AppendName(nil, p.Name())))
+			fields = append(fields, quotedName(p.Name()))
 			continue
 		}
 		name := p.variablesAsFields(p.Text(p.Next()))
@@ -125,18 +124,23 @@ func (p *parser) loadAssignments() (list []string) {
 	}
 	enclosed := p.AcceptSign('(')
 	for more := true; more; more = p.AcceptSign(',') {
-		name := token.AppendName(nil, p.Name())
+		name := quotedName(p.Name())
 		p.ExpectSign('=')
-		expr := p.Expression("PROPERTIES")
-		if len(expr) == 0 {
-			p.Wrong(p.Peek(), "expression")
-		}
-		list = append(list, string(name)+" = "+p.variablesAsFields(expr))
+		list = append(list, name+" = "+p.fieldExpression("PROPERTIES"))
 	}
 	if enclosed {
 		p.ExpectSign(')')
 	}
 	return list
+}
+
+// fieldExpression reads an expression of a load, which ends before any of the words.
+func (p *parser) fieldExpression(stops ...string) string {
+	expr := p.Expression(stops...)
+	if len(expr) == 0 {
+		p.Wrong(p.Peek(), "expression")
+	}
+	return p.variablesAsFields(expr)
 }
 
 // variablesAsFields writes an expression as the setting "columns" takes it: @x is `@x`,

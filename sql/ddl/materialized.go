@@ -37,9 +37,7 @@ func (p *parser) materializedView() Statement {
 	if ordinary := s.AsOrdinary(err); ordinary != nil {
 		return ordinary
 	}
-	if err != nil {
-		p.Fail(err)
-	}
+	p.Must(err)
 	s.Name, s.On = p.viewBeside(s.Name, from.DB), from.Name
 	return s
 }

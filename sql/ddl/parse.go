@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 
-	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/sql/token"
 )
@@ -288,7 +287,7 @@ func (p *parser) alterTable() Statement {
 	}
 	s.Properties = p.properties()
 	if len(s.Properties) == 0 {
-		p.Fail(doriserr.New(doriserr.BadProperty, "Properties is not set"))
+		p.badProperty("Properties is not set")
 	}
 	return s
 }

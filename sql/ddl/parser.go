@@ -2,8 +2,8 @@ package ddl
 
 import (
 	"strconv"
+	"strings"
 
-	"dorisgo/doriserr"
 	"dorisgo/sql/token"
 )
 
@@ -17,7 +17,7 @@ type parser struct {
 
 // unsupported refuses by name what Doris has and dorisgo has not.
 func (p *parser) unsupported(what string) {
-	p.Fail(doriserr.New(doriserr.Unsupported, "%s is not supported", what))
+	p.Fail(unsupported("%s", what))
 }
 
 // atEnd reports whether the statement is over.
@@ -141,13 +141,15 @@ func (p *parser) fromDatabase() string {
 	return p.database()
 }
 
-// expectOne reads one of the words, and tells which.
-func (p *parser) expectOne(expecting string, words ...string) string {
-	word := p.AcceptOne(words...)
-	if word == "" {
-		p.Wrong(p.Peek(), expecting)
+// expectOne reads one of the phrases, which have one or more words, and tells which.
+func (p *parser) expectOne(expecting string, phrases ...string) string {
+	for _, phrase := range phrases {
+		if p.Accept(strings.Fields(phrase)...) {
+			return phrase
+		}
 	}
-	return word
+	p.Wrong(p.Peek(), expecting)
+	return ""
 }
 
 // properties reads ("k" = "v", ...).
@@ -168,11 +170,8 @@ func (p *parser) properties() []Property {
 
 // propertyValue reads a string, word or number as text.
 func (p *parser) propertyValue() string {
-	t := p.Peek()
-	switch t.Kind {
-	case token.Integer, token.Number:
-		p.Next()
-		return string(p.Text(t))
+	if p.Peek().IsNumber() {
+		return string(p.Text(p.Next()))
 	}
 	return p.nameOrString()
 }

@@ -4,8 +4,6 @@ import (
 	"math"
 	"strconv"
 	"strings"
-
-	"dorisgo/doriserr"
 )
 
 // Doris gives these quotas to a new database. To set them, or higher ones, removes a quota.
@@ -36,7 +34,7 @@ func (p *parser) quota(db string) *SetQuota {
 		}
 		return &SetQuota{Name: db, Replicas: true, Limit: n}
 	case p.Accept("SET", "TRANSACTION", "QUOTA"):
-		p.Fail(doriserr.New(doriserr.Unsupported, "TRANSACTION QUOTA is not supported: max_running_txn_num_per_db holds for all databases"))
+		p.refuseWithAdvice("TRANSACTION QUOTA", "max_running_txn_num_per_db holds for all databases")
 	}
 	return nil
 }

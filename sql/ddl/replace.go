@@ -3,7 +3,6 @@ package ddl
 import (
 	"strings"
 
-	"dorisgo/doriserr"
 	"dorisgo/sql/token"
 )
 
@@ -53,9 +52,9 @@ func (p *parser) flags(known map[string]*bool) {
 	for _, kv := range p.optionalProperties() {
 		switch flag, text := known[strings.ToLower(kv.Key)], strings.ToLower(kv.Value); {
 		case flag == nil:
-			p.Fail(doriserr.New(doriserr.BadProperty, "Unknown property: %s", token.Shown([]byte(kv.Key))))
+			p.badProperty("Unknown property: %s", token.Shown([]byte(kv.Key)))
 		case text != "true" && text != "false":
-			p.Fail(doriserr.New(doriserr.BadProperty, "Property %s must be true or false, not %s", kv.Key, token.Shown([]byte(kv.Value))))
+			p.badProperty("Property %s must be true or false, not %s", kv.Key, token.Shown([]byte(kv.Value)))
 		default:
 			*flag = text == "true"
 		}

@@ -41,7 +41,7 @@ func (p *parser) createRoutineLoad() Statement {
 	if name.DB == "" {
 		name.DB = on.DB
 	} else if on.DB != "" && on.DB != name.DB {
-		p.Fail(doriserr.New(doriserr.Analysis, "a job belongs to the database of its table, which is %s and not %s", on.DB, name.DB))
+		p.Fail(analysis("a job belongs to the database of its table, which is %s and not %s", on.DB, name.DB))
 	}
 	s := p.routineDefinition(name)
 	if s.Source == nil {
@@ -66,12 +66,12 @@ func (p *parser) routineDefinition(name TableName) *PutRoutineLoad {
 		p.Fail(doriserr.New(doriserr.ExceededLimit, "the statement of a routine load may have %d bytes", mostRoutineBytes))
 	}
 	if !utf8.Valid(p.Src) {
-		p.Fail(doriserr.New(doriserr.Analysis, `the statement of a routine load must be valid UTF-8: write other bytes of a separator as '\\xff'`))
+		p.Fail(analysis(`the statement of a routine load must be valid UTF-8: write other bytes of a separator as '\\xff'`))
 	}
 	s := &PutRoutineLoad{DB: name.DB, Name: name.Table, Clauses: map[string]string{}}
 	for key, value := p.routineClause(); key != ""; key, value = p.routineClause() {
 		if _, twice := s.Clauses[key]; twice {
-			p.Fail(doriserr.New(doriserr.Analysis, "the clause %s is given twice", strings.TrimSpace(routineClauseText(key, ""))))
+			p.Fail(analysis("the clause %s is given twice", strings.TrimSpace(routineClauseText(key, ""))))
 		}
 		s.Clauses[key] = value
 		p.AcceptSign(',')
@@ -135,11 +135,7 @@ func (p *parser) routineColumn() string {
 }
 
 func (p *parser) routineExpression() string {
-	expr := p.Expression("PROPERTIES", "FROM", "WHERE", "PARTITION", "ORDER", "DELETE")
-	if len(expr) == 0 {
-		p.Wrong(p.Peek(), "expression")
-	}
-	return p.variablesAsFields(expr)
+	return p.fieldExpression("PROPERTIES", "FROM", "WHERE", "PARTITION", "ORDER", "DELETE")
 }
 
 // setRoutineState reads what follows PAUSE, RESUME or STOP.

@@ -106,7 +106,8 @@ func (p *parser) setItem() []SetItem {
 	case p.keyword("NAMES") != "":
 		return p.namesItems()
 	case p.Accept("CHARACTER", "SET"), p.keyword("CHARSET") != "":
-		return p.charsetItems()
+		p.AcceptSign('=')
+		return sessionItems(p.charset(), "character_set_client", "character_set_results")
 	}
 	item := SetItem{Scope: scope}
 	t := p.Next()
@@ -175,80 +176,55 @@ func (p *parser) value() Value {
 
 // simpleValue reads one token as a value, or nothing for an expression.
 func (p *parser) simpleValue() Value {
-	t := p.Peek()
-	switch t.Kind {
-	case token.String:
+	switch t := p.Peek(); {
+	case p.atEnd(), t.Kind == token.Unterminated, p.IsSign(','), p.IsSign(')'):
+		p.Wrong(t, "expression")
+	case t.Kind == token.String:
 		return Value{StringValue, p.Str()}
-	case token.Integer, token.Number:
-		p.Next()
-		return Value{NumberValue, string(p.Text(t))}
-	case token.UserVar:
-		p.Next()
-		return Value{UserVariableValue, token.Name(p.Text(t)[1:])}
-	case token.SysVar:
-		p.Next()
-		_, name := p.systemVariable(t)
+	case t.Kind == token.UserVar:
+		return Value{UserVariableValue, token.Name(p.Text(p.Next())[1:])}
+	case t.Kind == token.SysVar:
+		_, name := p.systemVariable(p.Next())
 		return Value{VariableValue, name}
-	case token.Word:
-		p.Next()
-		switch w := string(p.Text(t)); upper(p.Text(t)) {
-		case "DEFAULT":
-			return Value{Kind: DefaultValue}
-		case "NULL":
-			return Value{Kind: NullValue}
-		default:
-			return Value{WordValue, w}
-		}
-	case token.Quoted:
+	case p.Accept("DEFAULT"):
+		return Value{Kind: DefaultValue}
+	case p.Accept("NULL"):
+		return Value{Kind: NullValue}
+	case t.Kind == token.Word, t.Kind == token.Quoted:
 		return Value{WordValue, p.Name()}
-	case token.EOF, token.Unterminated:
-		p.Wrong(t, "expression")
 	}
-	if t.Is(p.Src, ',') || t.Is(p.Src, ';') || t.Is(p.Src, ')') {
-		p.Wrong(t, "expression")
-	}
-	return p.signedNumber(t)
+	return p.signedNumber()
 }
 
-// signedNumber reads -1 or +1.
-func (p *parser) signedNumber(t token.Token) Value {
-	if t.Is(p.Src, '-') || t.Is(p.Src, '+') {
-		pos := p.Pos
-		p.Next()
-		if n := p.Next(); n.Kind == token.Integer || n.Kind == token.Number {
-			text := string(p.Text(n))
-			if t.Is(p.Src, '-') {
-				text = "-" + text
-			}
-			return Value{NumberValue, text}
-		}
-		p.Pos = pos
+// signedNumber reads 1, -1 or +1.
+func (p *parser) signedNumber() Value {
+	start, sign := p.Pos, ""
+	if p.AcceptSign('-') {
+		sign = "-"
+	} else {
+		p.AcceptSign('+')
 	}
+	if t := p.Next(); t.IsNumber() {
+		return Value{NumberValue, sign + string(p.Text(t))}
+	}
+	p.Pos = start
 	return Value{Kind: ExpressionValue}
 }
 
 // namesItems reads what follows NAMES.
 func (p *parser) namesItems() []SetItem {
-	cs := p.charset()
+	items := sessionItems(p.charset(), "character_set_client", "character_set_connection", "character_set_results")
 	collate := Value{Kind: DefaultValue}
 	if p.Accept("COLLATE") {
 		collate = p.charset()
 	}
-	return sessionItems(
-		SetItem{Name: "character_set_client", Value: cs}, SetItem{Name: "character_set_connection", Value: cs},
-		SetItem{Name: "character_set_results", Value: cs}, SetItem{Name: "collation_connection", Value: collate})
+	return append(items, SetItem{SessionScope, "collation_connection", collate})
 }
 
-// charsetItems reads what follows CHARACTER SET.
-func (p *parser) charsetItems() []SetItem {
-	p.AcceptSign('=')
-	cs := p.charset()
-	return sessionItems(SetItem{Name: "character_set_client", Value: cs}, SetItem{Name: "character_set_results", Value: cs})
-}
-
-func sessionItems(items ...SetItem) []SetItem {
-	for i := range items {
-		items[i].Scope = SessionScope
+// sessionItems gives several variables of the session one value.
+func sessionItems(v Value, names ...string) (items []SetItem) {
+	for _, name := range names {
+		items = append(items, SetItem{SessionScope, name, v})
 	}
 	return items
 }
@@ -269,7 +245,8 @@ func (p *parser) transactionItems(scope SetScope) []SetItem {
 func (p *parser) characteristic(scope SetScope) SetItem {
 	switch {
 	case p.Accept("ISOLATION", "LEVEL"):
-		return SetItem{scope, "transaction_isolation", Value{StringValue, p.isolation()}}
+		level := p.expectOne("{'READ', 'REPEATABLE', 'SERIALIZABLE'}", "READ COMMITTED", "READ UNCOMMITTED", "REPEATABLE READ", "SERIALIZABLE")
+		return SetItem{scope, "transaction_isolation", Value{StringValue, strings.ReplaceAll(level, " ", "-")}}
 	case p.Accept("READ", "ONLY"):
 		return SetItem{scope, "transaction_read_only", Value{StringValue, "1"}}
 	case p.Accept("READ", "WRITE"):
@@ -279,19 +256,4 @@ func (p *parser) characteristic(scope SetScope) SetItem {
 	}
 	p.Wrong(p.Peek(), "{'ISOLATION', 'READ'}")
 	return SetItem{}
-}
-
-func (p *parser) isolation() string {
-	switch {
-	case p.Accept("READ", "COMMITTED"):
-		return "READ-COMMITTED"
-	case p.Accept("READ", "UNCOMMITTED"):
-		return "READ-UNCOMMITTED"
-	case p.Accept("REPEATABLE", "READ"):
-		return "REPEATABLE-READ"
-	case p.Accept("SERIALIZABLE"):
-		return "SERIALIZABLE"
-	}
-	p.Wrong(p.Peek(), "{'READ', 'REPEATABLE', 'SERIALIZABLE'}")
-	return ""
 }

@@ -1,6 +1,8 @@
 package ddl
 
 import (
+	"strings"
+
 	"dorisgo/sql/token"
 )
 
@@ -89,12 +91,7 @@ func (p *parser) acceptForm(f showForm, s *Show) bool {
 	return true
 }
 
-func countWord(k ShowKind) string {
-	if k == ShowErrorCount {
-		return "ERRORS"
-	}
-	return "WARNINGS"
-}
+func countWord(k ShowKind) string { return strings.TrimPrefix(string(k), "COUNT(*) ") }
 
 // showObject reads what the form is about.
 func (p *parser) showObject(o showObject, s *Show) {

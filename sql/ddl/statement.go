@@ -223,24 +223,24 @@ type AdminSalvageTablet struct {
 	Properties []Property
 }
 
-// SystemAction is what ALTER SYSTEM does.
-type SystemAction uint8
+// SystemAction is what ALTER SYSTEM does, in the words of the statement.
+type SystemAction string
 
 // The actions of ALTER SYSTEM.
 const (
-	AddBackend SystemAction = iota + 1
-	// DropBackend is DROP, which is always refused; DropBackendForce is DROPP.
-	DropBackend
-	DropBackendForce
-	DecommissionBackend
-	CancelDecommission
-	ModifyBackend
-	AddFollower
-	DropFollower
-	AddObserver
-	DropObserver
+	AddBackend SystemAction = "ADD BACKEND"
+	// DropBackend is always refused.
+	DropBackend         SystemAction = "DROP BACKEND"
+	DropBackendForce    SystemAction = "DROPP BACKEND"
+	DecommissionBackend SystemAction = "DECOMMISSION BACKEND"
+	CancelDecommission  SystemAction = "CANCEL DECOMMISSION BACKEND"
+	ModifyBackend       SystemAction = "MODIFY BACKEND"
+	AddFollower         SystemAction = "ADD FOLLOWER"
+	DropFollower        SystemAction = "DROP FOLLOWER"
+	AddObserver         SystemAction = "ADD OBSERVER"
+	DropObserver        SystemAction = "DROP OBSERVER"
 	// TransferMaster has another frontend lead.
-	TransferMaster
+	TransferMaster SystemAction = "TRANSFER MASTER TO"
 )
 
 // AlterSystem is ALTER SYSTEM on nodes. Hosts are "host:port" or ids as

@@ -82,9 +82,7 @@ func (p *parser) onlyTTL(props []Property, object, others string) string {
 
 func (p *parser) ttl(property Property) string {
 	ttl, err := prop.ParseTTL(property.Value)
-	if err != nil {
-		p.Fail(err)
-	}
+	p.Must(err)
 	return ttl
 }
 

@@ -113,9 +113,7 @@ func (p *parser) alterRollups(table TableName) Statement {
 // dropTuning is prop.DropTuning with its warnings added to lost.
 func (p *parser) dropTuning(on prop.Object, props []Property, lost *[]string) []Property {
 	kept, err := prop.DropTuning(on, props, func(text string) { *lost = append(*lost, text) })
-	if err != nil {
-		p.Fail(err)
-	}
+	p.Must(err)
 	return kept
 }
 

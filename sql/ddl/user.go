@@ -3,7 +3,6 @@ package ddl
 import (
 	"strings"
 
-	"dorisgo/doriserr"
 	"dorisgo/sql/token"
 )
 
@@ -193,7 +192,7 @@ func (p *parser) scope() TableName {
 		parts = parts[1:]
 	}
 	if len(parts) != 2 || parts[0] == "" && parts[1] != "" {
-		p.Fail(doriserr.New(doriserr.Analysis, "Privilege object name should be db, db.tbl or ctl.db.tbl"))
+		p.Fail(analysis("Privilege object name should be db, db.tbl or ctl.db.tbl"))
 	}
 	return TableName{DB: parts[0], Table: parts[1]}
 }

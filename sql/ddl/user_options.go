@@ -53,7 +53,7 @@ func (p *parser) userOptions() (options []meta.UserOption) {
 func (p *parser) atMost(option string, most int64) int64 {
 	n := p.integer()
 	if n > most {
-		p.Fail(doriserr.New(doriserr.Analysis, "%s must be between 0 and %d", option, most))
+		p.Fail(analysis("%s must be between 0 and %d", option, most))
 	}
 	return n
 }
@@ -100,11 +100,11 @@ func (p *parser) setProperty() Statement {
 		case slices.Contains(otherUserProperties, family):
 			p.Fail(doriserr.New(doriserr.Unsupported, "user property %.64s is not supported: only max_user_connections, query_timeout and insert_timeout are", key))
 		case !known:
-			p.Fail(doriserr.New(doriserr.Analysis, "Unknown user property(%.64s)", key))
+			p.Fail(analysis("Unknown user property(%.64s)", key))
 		case err != nil:
-			p.Fail(doriserr.New(doriserr.Analysis, "%s is not number", key))
+			p.Fail(analysis("%s is not number", key))
 		case n < -1, n == 0 && kind == meta.SetMaxConnections:
-			p.Fail(doriserr.New(doriserr.Analysis, "%s is not valid, must be at least 1, or -1 for no limit", key))
+			p.Fail(analysis("%s is not valid, must be at least 1, or -1 for no limit", key))
 		}
 		s.Options = append(s.Options, meta.UserOption{Kind: kind, Value: max(n, 0)})
 	}

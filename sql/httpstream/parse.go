@@ -104,9 +104,7 @@ func (p *parser) expression(what string) string {
 	}
 	p.Pos = first.Pos
 	e, err := syntax.ReadExpr(&p.Lexer)
-	if err != nil {
-		p.Fail(err)
-	}
+	p.Must(err)
 	syntax.Walk(e, func(n syntax.Node) bool {
 		if c, ok := n.(*syntax.Column); ok {
 			p.note(c.Name)

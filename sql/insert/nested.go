@@ -59,9 +59,9 @@ func (r *nestedReader) value(depth int) bool {
 	switch {
 	case t.Kind == token.String:
 		r.out = value.AppendQuoted(r.out, token.Unquote(nil, text, r.lex.NoBackslash))
-	case isNumber(t):
+	case t.IsNumber():
 		r.out = appendPlain(r.out, text, false)
-	case t.Is(src, '-') && isNumber(r.lex.Peek()):
+	case t.Is(src, '-') && r.lex.Peek().IsNumber():
 		t = r.lex.Next()
 		r.out = appendPlain(r.out, src[t.Pos:t.End], true)
 	case t.IsWord(src, "NULL"):
@@ -111,5 +111,3 @@ func (r *nestedReader) members(c constructor, depth int) bool {
 	}
 	return false
 }
-
-func isNumber(t token.Token) bool { return t.Kind == token.Integer || t.Kind == token.Number }

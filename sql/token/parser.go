@@ -28,6 +28,13 @@ func Fail(err error) { panic(failure{err}) }
 // Fail gives up with an error.
 func (p *Parser) Fail(err error) { Fail(err) }
 
+// Must gives up with an error, unless that is nil.
+func (p *Parser) Must(err error) {
+	if err != nil {
+		Fail(err)
+	}
+}
+
 // Wrong gives up with the SyntaxError at t.
 func (p *Parser) Wrong(t Token, expecting string) { p.Fail(SyntaxError(p.Src, t, expecting)) }
 

@@ -51,6 +51,9 @@ func (t Token) IsWord(src []byte, upper string) bool {
 	return t.Kind == Word && EqualFold(src[t.Pos:t.End], upper)
 }
 
+// IsNumber reports whether the token is an Integer or a Number.
+func (t Token) IsNumber() bool { return t.Kind == Integer || t.Kind == Number }
+
 func (t Token) isAny(src []byte, words ...string) bool {
 	return t.Kind == Word && slices.ContainsFunc(words, func(w string) bool { return t.IsWord(src, w) })
 }
