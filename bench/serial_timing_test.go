@@ -86,7 +86,7 @@ func newLineitem(b *testing.B, unique, randomKeys bool) *lineitem {
 	if unique {
 		l.source.again = rand.New(rand.NewPCG(1, 2))
 	}
-	l.table, err = create.(*ddl.CreateTable).Build(ddl.BuildOptions{AutoBuckets: 1})
+	l.table, err = create.(*ddl.CreateTable).Build(ddl.BuildOptions{})
 	succeed(b, err)
 	succeed(b, prop.AddHiddenColumns(l.table))
 	l.table.DBID, l.table.ID, l.table.Epoch = 1, 2, 1

@@ -32,7 +32,7 @@ func (s *request) createTable(st *ddl.CreateTable) (meta.Command, error) {
 	if db == nil {
 		return nil, doriserr.New(doriserr.NoPrivilege, "no table can be created in database '%s'", dbName)
 	}
-	t, err := st.Build(ddl.BuildOptions{AutoBuckets: 1, MaxBuckets: s.Limits().MaxBuckets, Zone: s.user.Vars.Location(), RequireKey: s.user.Vars.Bool("sql_require_primary_key"), Warn: s.user.Warn})
+	t, err := st.Build(ddl.BuildOptions{MaxBuckets: s.Limits().MaxBuckets, Zone: s.user.Vars.Location(), RequireKey: s.user.Vars.Bool("sql_require_primary_key"), Warn: s.user.Warn})
 	if err != nil {
 		return nil, err
 	}

@@ -290,10 +290,7 @@ func showCreateDatabase(_ context.Context, s *request, st *ddl.Show) (*Result, e
 	if err != nil {
 		return nil, err
 	}
-	text := ddl.CreateDatabaseText(st.Name, st.IfNotExists)
-	if db != nil {
-		text += ddl.DatabaseProperties(db)
-	}
+	text := ddl.CreateDatabaseText(cmp.Or(db, &meta.Database{Name: st.Name}), st.IfNotExists)
 	return &Result{Columns: []string{"Database", "Create Database"}, Rows: [][]string{{st.Name, text}}}, nil
 }
 

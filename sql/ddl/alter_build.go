@@ -39,7 +39,7 @@ func (a *AlterTable) Build(t *meta.Table, now time.Time) (def *meta.Table, warni
 		return nil, nil, analysis("Invalid column order. value should be after key. table[%s]", t.Name)
 	}
 	if a.Distribution != nil {
-		b.c, next.DistCols, next.Props.AutoBucket = &CreateTable{Distribution: a.Distribution}, nil, false
+		b.c, next.DistCols = &CreateTable{Distribution: a.Distribution}, nil
 		if err := b.distribution(BuildOptions{}); err != nil {
 			return nil, nil, err
 		}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/value"
@@ -14,8 +13,6 @@ import (
 
 // BuildOptions is what a table depends on besides its statement.
 type BuildOptions struct {
-	// AutoBuckets is the number of buckets for BUCKETS AUTO, at least 1.
-	AutoBuckets int
 	// MaxBuckets refuses more; 0 is no limit.
 	MaxBuckets int
 	// Zone is the session's; nil is UTC.
@@ -165,10 +162,8 @@ func checkDefault(c *meta.Column) error {
 		case c.Type.Kind == value.Map, c.Type.Kind == value.Struct:
 			return analysis("%s type column default value just support null", nestedNames[c.Type.Kind])
 		}
-		probe := block.New([]value.Type{c.Type})
-		if err := probe.Col(0).AppendText([]byte(d.Text), &block.ConvertOptions{Loc: time.UTC}); err != nil {
-			return analysis("Invalid default value '%s' for column %s: %v", d.Text, c.Name, err)
-		}
+		_, err := canonical(c, d.Text, time.UTC)
+		return err
 	}
 	return nil
 }
@@ -334,11 +329,8 @@ func (b *builder) distribution(o BuildOptions) error {
 	if len(d.Columns) == 0 && b.randomRefused() {
 		return analysis("Should not be distributed by random when keys type is %s", keysName(b.t.Keys))
 	}
-	b.t.Buckets = d.Buckets
-	if d.Buckets == 0 {
-		b.t.Buckets = max(o.AutoBuckets, 1)
-		b.t.Props.AutoBucket = true
-	}
+	b.t.Buckets = max(d.Buckets, 1)
+	b.t.Props.AutoBucket = d.Buckets == 0
 	if o.MaxBuckets > 0 && b.t.Buckets > o.MaxBuckets {
 		return analysis("the number of buckets is %d, at most %d are allowed", b.t.Buckets, o.MaxBuckets)
 	}

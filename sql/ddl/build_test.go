@@ -20,7 +20,7 @@ func build(t *testing.T, sql string) (*meta.Table, error) {
 	if err != nil {
 		t.Fatalf("%s: %v", sql, err)
 	}
-	return s.(*CreateTable).Build(BuildOptions{AutoBuckets: 4, MaxBuckets: 100})
+	return s.(*CreateTable).Build(BuildOptions{MaxBuckets: 100})
 }
 
 func TestBuild(t *testing.T) {
@@ -57,7 +57,7 @@ func TestDefaultKeys(t *testing.T) {
 		if err != nil || len(got.KeyColumns()) != want || !got.Columns[0].Key {
 			t.Errorf("%s: %+v, %v, want %d keys", cols, got, err, want)
 		}
-		if got.Buckets != 4 || !got.Props.AutoBucket || got.DistCols != nil {
+		if got.Buckets != 1 || !got.Props.AutoBucket || got.DistCols != nil {
 			t.Errorf("%s: distribution %+v", cols, got)
 		}
 	}
@@ -192,7 +192,7 @@ func TestShowCreate(t *testing.T) {
 			t.Errorf("%s reads back as %+v, want %+v", name, again, tab)
 		}
 	}
-	if got := CreateDatabaseText("a`b", false); got != "CREATE DATABASE `a``b`" {
+	if got := CreateDatabaseText(&meta.Database{Name: "a`b"}, false); got != "CREATE DATABASE `a``b`" {
 		t.Error(got)
 	}
 }

@@ -41,7 +41,7 @@ func FuzzParse(f *testing.F) {
 		}
 		switch s := s.(type) {
 		case *CreateTable:
-			tab, err := s.Build(BuildOptions{AutoBuckets: 1})
+			tab, err := s.Build(BuildOptions{})
 			if err != nil {
 				return
 			}

@@ -4,15 +4,12 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
-
-	"dorisgo/doriserr"
 )
 
 // The longest names in bytes.
 const (
-	maxTableName    = 64
-	maxDatabaseName = 64
-	maxColumnName   = 256
+	maxTableName  = 64
+	maxColumnName = 256
 )
 
 // nameRule describes CheckTableName's rule in error texts.
@@ -20,26 +17,18 @@ const nameRule = `^[\p{L}_][\p{L}\p{N}\-_]*$`
 
 // CheckDatabaseName refuses names that no database may have: it starts with a
 // letter of any script or an underscore; letters, digits, - and _ follow.
-func CheckDatabaseName(name string) error {
-	if !plainName(name, maxDatabaseName) {
-		return doriserr.New(doriserr.Analysis, "Incorrect database name '%s'. Database name regex is '%s'", name, nameRule)
-	}
-	return nil
-}
+func CheckDatabaseName(name string) error { return checkPlainName("Database", name) }
 
 // CheckTableName refuses names that no table may have, by the rule of
 // databases.
-func CheckTableName(name string) error {
-	if !plainName(name, maxTableName) {
-		return doriserr.New(doriserr.Analysis, "Incorrect table name '%s'. Table name regex is '%s'", name, nameRule)
-	}
-	return nil
-}
+func CheckTableName(name string) error { return checkPlainName("Table", name) }
 
 // CheckRoleName refuses names that no role may have, by the rule of databases.
-func CheckRoleName(name string) error {
-	if !plainName(name, maxDatabaseName) {
-		return doriserr.New(doriserr.Analysis, "Incorrect role name '%s'. Role name regex is '%s'", name, nameRule)
+func CheckRoleName(name string) error { return checkPlainName("Role", name) }
+
+func checkPlainName(object, name string) error {
+	if !plainName(name, maxTableName) {
+		return analysis("Incorrect %s name '%s'. %s name regex is '%s'", strings.ToLower(object), name, object, nameRule)
 	}
 	return nil
 }
@@ -80,7 +69,7 @@ func checkColumnName(name string) error {
 		ok = ok && r != '`' && (unicode.IsPrint(r) || r == '\t')
 	}
 	if !ok {
-		return doriserr.New(doriserr.Analysis, "Incorrect column name '%s'", name)
+		return analysis("Incorrect column name '%s'", name)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"dorisgo/meta"
+	"dorisgo/meta/prop"
 	"dorisgo/sql/token"
 	"dorisgo/value"
 )
@@ -219,10 +220,16 @@ func appendQuoted(b []byte, s string, q byte) []byte {
 }
 
 // CreateDatabaseText is the statement that SHOW CREATE DATABASE shows.
-func CreateDatabaseText(name string, ifNotExists bool) string {
+func CreateDatabaseText(db *meta.Database, ifNotExists bool) string {
 	b := []byte("CREATE DATABASE ")
 	if ifNotExists {
 		b = append(b, "IF NOT EXISTS "...)
 	}
-	return string(token.AppendName(b, name))
+	b = token.AppendName(b, db.Name)
+	props := []Property{{Key: prop.TTL, Value: db.TTL}, {Key: prop.StoragePolicy, Value: db.StoragePolicy}}
+	props = slices.DeleteFunc(props, func(p Property) bool { return p.Value == "" })
+	if len(props) > 0 {
+		b = append(appendProperties(append(b, "\nPROPERTIES (\n"...), props, ",\n"), "\n)"...)
+	}
+	return string(b)
 }

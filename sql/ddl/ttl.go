@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"dorisgo/doriserr"
-	"dorisgo/meta"
 	"dorisgo/meta/prop"
 	"dorisgo/sql/token"
 )
@@ -84,18 +83,4 @@ func (p *parser) ttl(property Property) string {
 	ttl, err := prop.ParseTTL(property.Value)
 	p.Must(err)
 	return ttl
-}
-
-// DatabaseProperties is the clause that ends SHOW CREATE DATABASE.
-func DatabaseProperties(db *meta.Database) string {
-	var list []string
-	for _, kv := range []Property{{Key: prop.TTL, Value: db.TTL}, {Key: prop.StoragePolicy, Value: db.StoragePolicy}} {
-		if kv.Value != "" {
-			list = append(list, `"`+kv.Key+`" = "`+kv.Value+`"`)
-		}
-	}
-	if list == nil {
-		return ""
-	}
-	return "\nPROPERTIES (\n" + strings.Join(list, ",\n") + "\n)"
 }
