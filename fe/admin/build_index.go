@@ -10,11 +10,7 @@ import (
 	"dorisgo/sql/inverted"
 )
 
-func (s *request) buildIndex(st *ddl.BuildIndex) (meta.Command, error) {
-	t, err := s.user.TableOf(st.Name)
-	if err != nil {
-		return nil, err
-	}
+func (s *request) buildIndex(t *meta.Table, st *ddl.BuildIndex) (meta.Command, error) {
 	i := slices.IndexFunc(t.Indexes, func(x meta.Index) bool { return !x.Kind.IsConstraint() && strings.EqualFold(x.Name, st.Index) })
 	if i < 0 {
 		return nil, doriserr.New(doriserr.Analysis, "table %s has no index '%s'", t.Name, st.Index)
@@ -41,11 +37,7 @@ func (s *request) buildIndex(st *ddl.BuildIndex) (meta.Command, error) {
 	return c, nil
 }
 
-func (s *request) cancelBuildIndex(st *ddl.CancelBuildIndex) (meta.Command, error) {
-	t, err := s.user.TableOf(st.Name)
-	if err != nil {
-		return nil, err
-	}
+func cancelBuildIndex(t *meta.Table, st *ddl.CancelBuildIndex) (meta.Command, error) {
 	jobs := t.RunningBuilds()
 	if jobs == nil {
 		return nil, doriserr.New(doriserr.Analysis, "table %s has no unfinished job of BUILD INDEX", t.Name)

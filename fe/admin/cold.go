@@ -239,11 +239,7 @@ func (s *request) putPolicy(st *ddl.ColdStatement, old *meta.StoragePolicy) (met
 	return &meta.PutStoragePolicy{Policy: p, IfNotExists: st.Lenient}, nil
 }
 
-func (s *request) setPartitionPolicy(st *ddl.SetPartitionPolicy) (meta.Command, error) {
-	t, err := s.user.TableOf(st.Name)
-	if err != nil {
-		return nil, err
-	}
+func (s *request) setPartitionPolicy(t *meta.Table, st *ddl.SetPartitionPolicy) (meta.Command, error) {
 	if !t.Partitioned() { // its one partition has the table's policy
 		_, unknown := t.Named(st.Partitions)
 		c, err := s.alterTable(&ddl.AlterTableSet{Name: st.Name, Properties: []ddl.Property{{Key: prop.StoragePolicy, Value: st.Policy}}})

@@ -70,14 +70,10 @@ func (s *request) warnOfDroppedHistories(db string, t *meta.Table, force bool) {
 }
 
 func (s *request) warnOfDroppedDatabase(st *ddl.DropDatabase) {
-	var tables []*meta.Table
-	s.Catalog.View(func(state *meta.State) {
-		if db := state.DatabaseByName(st.Name); db != nil {
-			tables = state.Tables(db.ID)
+	if db, _ := s.Catalog.Database(st.Name); db != nil {
+		for _, t := range s.Catalog.Tables(db.ID) {
+			s.warnOfDroppedHistories(st.Name, t, st.Force)
 		}
-	})
-	for _, t := range tables {
-		s.warnOfDroppedHistories(st.Name, t, st.Force)
 	}
 }
 

@@ -11,11 +11,7 @@ import (
 	"dorisgo/sql/ddl"
 )
 
-func (s *request) addPartitions(st *ddl.AddPartitions) (meta.Command, error) {
-	t, err := s.user.TableOf(st.Name)
-	if err != nil {
-		return nil, err
-	}
+func (s *request) addPartitions(t *meta.Table, st *ddl.AddPartitions) (meta.Command, error) {
 	parts, buckets, err := st.Build(t, s.user.Vars.Location(), s.user.WarnOnce)
 	if err != nil {
 		return nil, err

@@ -153,11 +153,7 @@ func (s *request) awaitShortRewrite(ctx context.Context, tableID, jobID int64) e
 	return err
 }
 
-func (s *request) cancelAlter(st *ddl.CancelAlter) (meta.Command, error) {
-	t, err := s.user.TableOf(st.Name)
-	if err != nil {
-		return nil, err
-	}
+func cancelAlter(t *meta.Table, st *ddl.CancelAlter) (meta.Command, error) {
 	c := &meta.CancelRewrite{TableID: t.ID}
 	if t.Rewrite != nil {
 		if c.JobID = t.Rewrite.ID; st.Jobs != nil && !slices.Contains(st.Jobs, c.JobID) {

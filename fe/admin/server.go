@@ -143,16 +143,6 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 		return s.createTable(st)
 	case *ddl.RenameTables:
 		return s.renameTables(st)
-	case *ddl.AddPartitions:
-		return s.addPartitions(st)
-	case *ddl.SetPartitionPolicy:
-		return s.setPartitionPolicy(st)
-	case *ddl.CancelAlter:
-		return s.cancelAlter(st)
-	case *ddl.BuildIndex:
-		return s.buildIndex(st)
-	case *ddl.CancelBuildIndex:
-		return s.cancelBuildIndex(st)
 	case *ddl.Recover:
 		return s.recoverCommand(st)
 	case *ddl.DropView:
@@ -162,9 +152,6 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 		return &meta.EraseRecycled{ID: st.ID}, s.checkErase(st)
 	case *ddl.Tuning:
 		return nil, s.tuning(st)
-	case *ddl.AlterTableKeys:
-		_, err := s.user.TableOf(st.Name)
-		return nil, err
 	case *ddl.CreateUser:
 		return s.createUser(st)
 	case *ddl.DropUser:
@@ -185,6 +172,30 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 		return s.cleanLabel(st)
 	case *ddl.AlterSystem:
 		return s.alterSystem(st)
+	}
+	return s.tableCommand(stmt)
+}
+
+// tableCommand is catalogCommand for the statements that need their table first.
+func (s *request) tableCommand(stmt ddl.Statement) (meta.Command, error) {
+	_, name := ddl.About(stmt)
+	t, err := s.user.TableOf(name)
+	if err != nil {
+		return nil, err
+	}
+	switch st := stmt.(type) {
+	case *ddl.AddPartitions:
+		return s.addPartitions(t, st)
+	case *ddl.SetPartitionPolicy:
+		return s.setPartitionPolicy(t, st)
+	case *ddl.CancelAlter:
+		return cancelAlter(t, st)
+	case *ddl.BuildIndex:
+		return s.buildIndex(t, st)
+	case *ddl.CancelBuildIndex:
+		return cancelBuildIndex(t, st)
+	case *ddl.AlterTableKeys:
+		return nil, nil
 	}
 	return nil, doriserr.New(doriserr.Unsupported, "the statement is not supported yet")
 }

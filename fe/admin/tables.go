@@ -233,9 +233,7 @@ func (s *request) inNewEpoch(ctx context.Context, t *meta.Table, command func(ep
 
 // tuning checks the names in a statement that has no effect.
 func (s *request) tuning(st *ddl.Tuning) error {
-	for _, text := range st.Lost {
-		s.user.Warn(text)
-	}
+	s.user.Warnings = append(s.user.Warnings, st.Lost...)
 	if st.Name.Table == "" {
 		_, err := s.Catalog.Database(st.Name.DB)
 		return err
