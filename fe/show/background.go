@@ -74,11 +74,9 @@ func (s *Server) backgroundJobs() (jobs []backgroundJob) {
 		for _, j := range copies {
 			add(0, &fepb.BackgroundJob{Kind: "HISTORY", TableId: j.Table, ViewId: j.View, AgeMs: now - j.Since.UnixMilli(), Waiting: !j.Running})
 		}
-		for _, b := range st.Backends() {
+		for _, b := range st.LiveBackends() {
 			for _, j := range beats[b.ID].Findings.GetJobs() {
-				if b.Alive {
-					add(b.ID, j)
-				}
+				add(b.ID, j)
 			}
 		}
 		backups = st.BackupJobs()

@@ -80,11 +80,9 @@ func backupObjects(j *meta.BackupJob) string {
 
 func showRepositories(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"RepoId", "RepoName", "CreateTime", "IsReadOnly", "Location", "Broker", "Type", "ErrMsg"}, like: 1}
-	s.Catalog.View(func(st *meta.State) {
-		for _, p := range st.Repositories() {
-			r.Rows = append(r.Rows, []string{itoa(p.ID), p.Name, s.localTime(p.CreatedMs), strconv.FormatBool(p.ReadOnly), p.Location, "-", ddl.RepositoryType(p), result.Null})
-		}
-	})
+	for _, p := range meta.Read(s.Catalog, (*meta.State).Repositories) {
+		r.Rows = append(r.Rows, []string{itoa(p.ID), p.Name, s.localTime(p.CreatedMs), strconv.FormatBool(p.ReadOnly), p.Location, "-", ddl.RepositoryType(p), result.Null})
+	}
 	return r, nil
 }
 

@@ -13,32 +13,28 @@ import (
 
 func showResources(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"Name", "ResourceType", "Item", "Value"}}
-	s.Catalog.View(func(st *meta.State) {
-		for _, res := range st.Resources() {
-			r.Rows = append(r.Rows, []string{res.Name, "s3", "id", itoa(res.ID)})
-			for _, key := range slices.Sorted(maps.Keys(res.Properties)) {
-				text := res.Properties[key]
-				if token.IsSecretName(key) {
-					text = masked
-				}
-				r.Rows = append(r.Rows, []string{res.Name, "s3", key, text})
+	for _, res := range meta.Read(s.Catalog, (*meta.State).Resources) {
+		r.Rows = append(r.Rows, []string{res.Name, "s3", "id", itoa(res.ID)})
+		for _, key := range slices.Sorted(maps.Keys(res.Properties)) {
+			text := res.Properties[key]
+			if token.IsSecretName(key) {
+				text = masked
 			}
+			r.Rows = append(r.Rows, []string{res.Name, "s3", key, text})
 		}
-	})
+	}
 	return r, nil
 }
 
 func showStoragePolicies(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"PolicyName", "Id", "Version", "Type", "StorageResource", "CooldownDatetime", "CooldownTtl"}}
-	s.Catalog.View(func(st *meta.State) {
-		for _, p := range st.StoragePolicies() {
-			at, ttl := "-1", itoa(p.AfterS)
-			if p.AtMs != 0 {
-				at, ttl = s.localTime(p.AtMs), "-1"
-			}
-			r.Rows = append(r.Rows, []string{p.Name, itoa(p.ID), itoa(p.Version), "STORAGE", p.Resource, at, ttl})
+	for _, p := range meta.Read(s.Catalog, (*meta.State).StoragePolicies) {
+		at, ttl := "-1", itoa(p.AfterS)
+		if p.AtMs != 0 {
+			at, ttl = s.localTime(p.AtMs), "-1"
 		}
-	})
+		r.Rows = append(r.Rows, []string{p.Name, itoa(p.ID), itoa(p.Version), "STORAGE", p.Resource, at, ttl})
+	}
 	return r, nil
 }
 

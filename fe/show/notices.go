@@ -29,11 +29,7 @@ func showNotices(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	for _, n := range notices {
 		r.Rows = append(r.Rows, []string{cmp.Or(n.On.DB, result.Null), cmp.Or(n.On.Table, result.Null), n.What, n.Cure})
 	}
-	name, err := s.Catalog.Globals().Get("time_zone")
-	if err != nil {
-		return nil, err
-	}
-	zone, err := value.ParseZone(name.Str)
+	zone, err := s.Catalog.Zone()
 	if err != nil || !changesOffset(time.Now().In(zone)) {
 		return r, err
 	}

@@ -95,22 +95,14 @@ func showTabletHealth(_ context.Context, s *request, _ *ddl.Show) (*Result, erro
 	r := &Result{Columns: []string{"DbId", "DbName", "TabletNum", "HealthyNum", "ReplicaMissingNum", "VersionIncompleteNum", "ReplicaRelocatingNum", "RedundantNum",
 		"ReplicaMissingForTagNum", "ForceRedundantNum", "ColocateMismatchNum", "ColocateRedundantNum", "NeedFurtherRepairNum", "UnrecoverableNum",
 		"ReplicaCompactionTooSlowNum", "InconsistentNum", "OversizeNum", "CloningNum", "UnavailableNum", "AtRiskNum"}}
-	var dbs []*meta.Database
-	tables := map[int64][]*meta.Table{}
-	s.Catalog.View(func(st *meta.State) {
-		dbs = st.Databases()
-		for _, d := range dbs {
-			tables[d.ID] = st.Tables(d.ID)
-		}
-	})
 	cloning := map[int64]bool{}
 	for _, c := range s.Cluster.Repairs.Running() {
 		cloning[c.Tablet] = true
 	}
 	broken := s.brokenBackends()
-	for _, d := range dbs {
+	for _, d := range meta.Read(s.Catalog, (*meta.State).Databases) {
 		var h tabletHealth
-		for _, t := range tables[d.ID] {
+		for _, t := range s.Catalog.Tables(d.ID) {
 			for _, p := range s.statesOf(t.Partitions) {
 				for i := range p.tablets {
 					h.add(int(t.Props.ReplicationNum), p.version.Visible, &p.tablets[i], broken)

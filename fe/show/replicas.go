@@ -86,12 +86,10 @@ func showReplicaSpread(_ context.Context, s *request, st *ddl.Show) (*Result, er
 			}
 		}
 	}
-	s.Catalog.View(func(state *meta.State) {
-		for _, b := range state.Backends() {
-			n, bytes := count[b.ID], size[b.ID]
-			r.Rows = append(r.Rows, []string{itoa(b.ID), itoa(n), itoa(bytes), graph(n, counts), percent(n, counts), graph(bytes, sizes), percent(bytes, sizes), "", ""})
-		}
-	})
+	for _, b := range meta.Read(s.Catalog, (*meta.State).Backends) {
+		n, bytes := count[b.ID], size[b.ID]
+		r.Rows = append(r.Rows, []string{itoa(b.ID), itoa(n), itoa(bytes), graph(n, counts), percent(n, counts), graph(bytes, sizes), percent(bytes, sizes), "", ""})
+	}
 	return r, nil
 }
 

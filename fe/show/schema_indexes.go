@@ -46,7 +46,7 @@ func indexRows(t *meta.Table) (rows [][]string) {
 }
 
 func showIndex(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
-	t, err := s.shownTable(ddl.TableName{DB: cmp.Or(st.Table.DB, st.DB), Table: st.Table.Table})
+	t, err := s.shownTable(st.Table)
 	if err != nil {
 		return nil, err
 	}

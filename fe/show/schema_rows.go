@@ -387,27 +387,16 @@ func (r *schemaReader) tableProperties(db string, t *meta.Table) {
 	}
 }
 
-// userPrivileges, schemaPrivileges and tablePrivileges have what was granted on that very
-// scope.
-func (r *schemaReader) userPrivileges() error {
-	return r.grants(func(on meta.Scope) ([]cell, bool) { return nil, on.DB == "" })
+// grantedOn makes a table of the privileges on the scopes with so many names: 0 for the cluster, 1 for databases and 2 for tables.
+func grantedOn(depth int) func(*schemaReader) error {
+	return func(r *schemaReader) error {
+		r.grants(depth)
+		return nil
+	}
 }
 
-func (r *schemaReader) schemaPrivileges() error {
-	return r.grants(func(on meta.Scope) ([]cell, bool) {
-		return []cell{on.DB}, on.DB != "" && on.Table == ""
-	})
-}
-
-func (r *schemaReader) tablePrivileges() error {
-	return r.grants(func(on meta.Scope) ([]cell, bool) {
-		return []cell{on.DB, on.Table}, on.Table != ""
-	})
-}
-
-// grants adds the privileges on the scopes that object names: the user's own, and those
-// of others if they may see them.
-func (r *schemaReader) grants(object func(meta.Scope) (cells []cell, ok bool)) error {
+// grants adds the user's own privileges, and those of others if the user may see them.
+func (r *schemaReader) grants(depth int) {
 	accounts := r.s.Catalog.Snapshot()
 	users := []string{r.s.user.Vars.User}
 	if r.s.user.Check("SHOW ALL GRANTS", meta.Scope{}) == nil {
@@ -416,8 +405,8 @@ func (r *schemaReader) grants(object func(meta.Scope) (cells []cell, ok bool)) e
 	for _, user := range users {
 		// Every user may log in.
 		for _, g := range append(priv.Of(accounts, user), meta.Grant{}).ByScope() {
-			cells, ok := object(g.Scope)
-			if !ok || access.IsSchema(g.DB) {
+			cells := slices.DeleteFunc([]cell{g.DB, g.Table}, func(name cell) bool { return name == "" })
+			if len(cells) != depth || access.IsSchema(g.DB) {
 				continue
 			}
 			names, grantable := priv.Rights{g}.MySQL(g.Scope)
@@ -430,5 +419,4 @@ func (r *schemaReader) grants(object func(meta.Scope) (cells []cell, ok bool)) e
 			}
 		}
 	}
-	return nil
 }

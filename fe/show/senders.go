@@ -28,13 +28,9 @@ var senderCures = map[string]string{
 func (s *Server) senderNotices(user *access.User) (list []Problem) {
 	all := s.Cluster.SenderNotices()
 	beats := s.Cluster.Reports.Beats()
-	s.Catalog.View(func(st *meta.State) {
-		for _, b := range st.Backends() {
-			if b.Alive {
-				all = append(all, beats[b.ID].Findings.GetSenderNotices()...)
-			}
-		}
-	})
+	for _, b := range s.Catalog.LiveBackends() {
+		all = append(all, beats[b.ID].Findings.GetSenderNotices()...)
+	}
 	slices.SortFunc(all, func(a, b *fepb.SenderNotice) int {
 		return cmp.Or(cmp.Compare(a.Db, b.Db), cmp.Compare(a.Table, b.Table), cmp.Compare(b.LastMs, a.LastMs))
 	})

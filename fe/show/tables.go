@@ -23,13 +23,11 @@ import (
 func showDatabases(_ context.Context, s *request, _ *ddl.Show) (*Result, error) {
 	r := &Result{Columns: []string{"Database"}}
 	mine := s.user.Rights()
-	s.Catalog.View(func(st *meta.State) {
-		for _, d := range st.Databases() {
-			if mine.See(meta.Scope{DB: d.Name}) {
-				r.Rows = append(r.Rows, []string{d.Name})
-			}
+	for _, d := range meta.Read(s.Catalog, (*meta.State).Databases) {
+		if mine.See(meta.Scope{DB: d.Name}) {
+			r.Rows = append(r.Rows, []string{d.Name})
 		}
-	})
+	}
 	r.Rows = append(r.Rows, []string{meta.InformationSchema})
 	if s.lacksMySQL() {
 		r.Rows = append(r.Rows, []string{priv.MySQLDatabase})
@@ -145,7 +143,7 @@ func (s *Server) tableSize(t *meta.Table) tableSize {
 }
 
 func showColumns(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
-	t, err := s.shownTable(ddl.TableName{DB: cmp.Or(st.Table.DB, st.DB), Table: st.Table.Table})
+	t, err := s.shownTable(st.Table)
 	if err != nil {
 		return nil, err
 	}
