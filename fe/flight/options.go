@@ -78,7 +78,7 @@ func (*commands) GetSessionOptions(ctx context.Context, _ *flight.GetSessionOpti
 		reply.SessionOptions[name] = &flight.SessionOptionValue{OptionValue: &pb.SessionOptionValue_StringValue{StringValue: validText(text)}}
 	}
 	return reply, inSession(ctx, func(_ context.Context, s *session) error {
-		for _, row := range s.exec.User().Vars.Show("%") {
+		for _, row := range s.exec.User().Vars.Show() {
 			add(row.Name, row.Value)
 		}
 		if add(catalogOption, catalogName); s.exec.DB() != "" {

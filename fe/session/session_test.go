@@ -1,6 +1,7 @@
 package session
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -264,7 +265,7 @@ func TestGlobals(t *testing.T) {
 func TestShow(t *testing.T) {
 	s := newSession(t, nil)
 	_ = s.Set("autocommit", Bool(false))
-	rows := s.Show("%COMMIT")
+	rows := slices.DeleteFunc(s.Show(), func(r Row) bool { return !strings.HasSuffix(r.Name, "commit") })
 	var got []string
 	for _, r := range rows {
 		got = append(got, r.Name+"="+r.Value)
@@ -272,13 +273,13 @@ func TestShow(t *testing.T) {
 	if want := "autocommit=OFF group_commit=off_mode"; strings.Join(got, " ") != want {
 		t.Errorf("got %v, want %s", got, want)
 	}
-	if !rows[0].Changed || rows[1].Changed {
-		t.Error("Changed is wrong")
+	if rows[0].Value == rows[0].Default || rows[1].Value != rows[1].Default {
+		t.Error("Default is wrong")
 	}
-	if n := len(s.Show("")); n != len(variables) {
+	if n := len(s.Show()); n != len(variables) {
 		t.Errorf("%d rows of %d", n, len(variables))
 	}
-	if rows := s.globals.Show("pseudo_thread_id"); rows != nil {
+	if slices.ContainsFunc(s.globals.Show(), func(r Row) bool { return r.Name == "pseudo_thread_id" }) {
 		t.Error("SHOW GLOBAL has a session variable")
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
-	"dorisgo/sql/eval"
 	"dorisgo/value"
 )
 
@@ -195,33 +194,24 @@ func (s *Session) LocalTime(text string, at int64) Value {
 }
 
 // Row is a row of SHOW VARIABLES.
-type Row struct {
-	Name, Value, Default string
-	// Changed says that Value is not the default.
-	Changed bool
+type Row struct{ Name, Value, Default string }
+
+// Show is SHOW [SESSION] VARIABLES, in order of name.
+func (s *Session) Show() []Row {
+	return show(func(v *Variable) (Value, bool) { return s.value(v.id), true })
 }
 
-// Show is SHOW [SESSION] VARIABLES LIKE pattern in order of name; an empty
-// pattern is all.
-func (s *Session) Show(pattern string) []Row {
-	return show(pattern, func(v *Variable) (Value, bool) { return s.value(v.id), true })
+// Show is SHOW GLOBAL VARIABLES, in order of name.
+func (g *Globals) Show() []Row {
+	return show(func(v *Variable) (Value, bool) { return g.vals[v.id], v.Scope != SessionOnly })
 }
 
-// Show is SHOW GLOBAL VARIABLES LIKE pattern, as Session.Show.
-func (g *Globals) Show(pattern string) []Row {
-	return show(pattern, func(v *Variable) (Value, bool) { return g.vals[v.id], v.Scope != SessionOnly })
-}
-
-func show(pattern string, get func(*Variable) (Value, bool)) []Row {
+func show(get func(*Variable) (Value, bool)) []Row {
 	var rows []Row
 	for _, v := range variables {
-		val, ok := get(v)
-		if !ok || pattern != "" && !eval.Like(pattern, v.Name) {
-			continue
+		if val, ok := get(v); ok {
+			rows = append(rows, Row{Name: v.Name, Value: v.Show(val), Default: v.Show(v.Default)})
 		}
-		r := Row{Name: v.Name, Value: v.Show(val), Default: v.Show(v.Default)}
-		r.Changed = r.Value != r.Default
-		rows = append(rows, r)
 	}
 	return rows
 }

@@ -13,9 +13,9 @@ func showVariables(_ context.Context, s *request, st *ddl.Show) (*Result, error)
 	if st.Scope == ddl.GlobalScope {
 		rows = s.Catalog.Globals().Show
 	}
-	for _, v := range rows("%") {
+	for _, v := range rows() {
 		changed := "0"
-		if v.Changed {
+		if v.Value != v.Default {
 			changed = "1"
 		}
 		r.Rows = append(r.Rows, []string{v.Name, v.Value, v.Default, changed})
