@@ -1,8 +1,5 @@
 package duck
 
-/*
-void dorisgo_in_calendar(void *, void *, void *);
-*/
 import "C"
 
 import (
@@ -13,13 +10,10 @@ import (
 	"dorisgo/value"
 )
 
-// calendarFunction is in_calendar(timestamp): its argument, or NULL outside the years 0 to 9999.
+// in_calendar(timestamp) is its argument, or NULL outside the years 0 to 9999.
 // Blocks cannot carry such a value, so a result would otherwise depend on where its query is
 // cut. A CASE would repeat the argument, and so double with each nested call.
-func calendarFunction() function {
-	return scalar("in_calendar", C.dorisgo_in_calendar, mapping.TypeTimestamp, mapping.TypeTimestamp).with(ownNulls)
-}
-
+//
 //export dorisgo_in_calendar
 func dorisgo_in_calendar(_, input, output unsafe.Pointer) {
 	in, out := vectorOf(mapping.DataChunk{Ptr: input}, 0), writable(output)

@@ -1,8 +1,5 @@
 package duck
 
-/*
-void dorisgo_is_dead(void *, void *, void *);
-*/
 import "C"
 
 import (
@@ -58,11 +55,8 @@ func (c *conn) scanLive(cols []value.Column, files []File) (scans []string) {
 // deadOffer is the name under which conn.dead is offered.
 const deadOffer = ":dead"
 
-// deadFunction is is_dead(file, position), which gives 0 or 1. file is an index in conn.dead.
-func deadFunction() function {
-	return scalar("is_dead", C.dorisgo_is_dead, mapping.TypeUTinyInt, mapping.TypeUInteger, mapping.TypeBigInt).with(bindConnection)
-}
-
+// is_dead(file, position) gives 0 or 1. file is an index in conn.dead.
+//
 //export dorisgo_is_dead
 func dorisgo_is_dead(info, input, output unsafe.Pointer) {
 	call, chunk := mapping.FunctionInfo{Ptr: info}, mapping.DataChunk{Ptr: input}

@@ -1,8 +1,5 @@
 package duck
 
-/*
-void dorisgo_floor_time(void *, void *, void *);
-*/
 import "C"
 
 import (
@@ -11,12 +8,9 @@ import (
 	"github.com/duckdb/duckdb-go/v2/mapping"
 )
 
-// floorFunction is floor_time(timestamp, seconds): the start of its period of that constant length.
+// floor_time(timestamp, seconds) is the start of its period of that constant length.
 // DuckDB's date_trunc takes each value apart, which is half of the work of a GROUP BY.
-func floorFunction() function {
-	return scalar("floor_time", C.dorisgo_floor_time, mapping.TypeTimestamp, mapping.TypeTimestamp, mapping.TypeInteger)
-}
-
+//
 //export dorisgo_floor_time
 func dorisgo_floor_time(_, input, output unsafe.Pointer) {
 	chunk, out := mapping.DataChunk{Ptr: input}, mapping.Vector{Ptr: output}

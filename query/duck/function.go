@@ -1,5 +1,30 @@
 package duck
 
+/*
+void dorisgo_array_match(void *, void *, void *);
+void dorisgo_floor_instant(void *, void *, void *);
+void dorisgo_floor_time(void *, void *, void *);
+void dorisgo_formatted_moment(void *, void *, void *);
+void dorisgo_in_calendar(void *, void *, void *);
+void dorisgo_instant_like(void *, void *, void *);
+void dorisgo_instant_near(void *, void *, void *);
+void dorisgo_instant_of(void *, void *, void *);
+void dorisgo_is_dead(void *, void *, void *);
+void dorisgo_late_zero(void *, void *, void *);
+void dorisgo_local_time(void *, void *, void *);
+void dorisgo_moment(void *, void *, void *);
+void dorisgo_parse_instant(void *, void *, void *);
+void dorisgo_stable_error(void *, void *, void *);
+void dorisgo_text_match(void *, void *, void *);
+void dorisgo_text_words(void *, void *, void *);
+void dorisgo_variant_bigint(void *, void *, void *);
+void dorisgo_variant_double(void *, void *, void *);
+void dorisgo_variant_match(void *, void *, void *);
+void dorisgo_wrap_sum(void *, void *, void *);
+void dorisgo_zone_offset(void *, void *, void *);
+*/
+import "C"
+
 import (
 	"fmt"
 	"slices"
@@ -42,8 +67,38 @@ func failCall(info unsafe.Pointer, message string) {
 	mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, message)
 }
 
+// otherFunctions are neither decimalFunctions nor textFunctions. Each is described where it is defined.
+func otherFunctions() []function {
+	const timestamp, zone, bigint, huge = mapping.TypeTimestamp, mapping.TypeVarchar, mapping.TypeBigInt, mapping.TypeHugeInt
+	return []function{
+		ofTexts("text_match", 4, mapping.TypeBoolean, C.dorisgo_text_match),
+		ofTexts("array_match", 4, mapping.TypeBoolean, C.dorisgo_array_match),
+		ofTexts("variant_match", 4, mapping.TypeBoolean, C.dorisgo_variant_match),
+		ofTexts("text_words", 2, mapping.TypeVarchar, C.dorisgo_text_words),
+		ofTexts("variant_bigint", 1, bigint, C.dorisgo_variant_bigint),
+		ofTexts("variant_double", 1, mapping.TypeDouble, C.dorisgo_variant_double),
+		ofTexts("moment", 2, timestamp, C.dorisgo_moment).with(bindConnection),
+		ofTexts("formatted_moment", 2, timestamp, C.dorisgo_formatted_moment).with(bindConnection),
+		ofTexts("parse_instant", 2, timestamp, C.dorisgo_parse_instant).with(bindConnection),
+		scalar("local_time", C.dorisgo_local_time, timestamp, timestamp, zone),
+		scalar("instant_of", C.dorisgo_instant_of, timestamp, timestamp, zone),
+		scalar("instant_near", C.dorisgo_instant_near, timestamp, timestamp, zone, timestamp),
+		scalar("instant_like", C.dorisgo_instant_like, timestamp, timestamp, zone, timestamp),
+		scalar("floor_instant", C.dorisgo_floor_instant, timestamp, timestamp, zone, bigint),
+		scalar("floor_time", C.dorisgo_floor_time, timestamp, timestamp, mapping.TypeInteger),
+		scalar("zone_offset", C.dorisgo_zone_offset, bigint, bigint, zone, mapping.TypeBoolean),
+		scalar("in_calendar", C.dorisgo_in_calendar, timestamp, timestamp).with(ownNulls),
+		scalar("wrap_sum", C.dorisgo_wrap_sum, huge, huge, huge, huge, huge),
+		scalar("is_dead", C.dorisgo_is_dead, mapping.TypeUTinyInt, mapping.TypeUInteger, bigint).with(bindConnection),
+		drawFunction("seeded_random").with(mapping.ScalarFunctionSetVolatile),
+		drawFunction("stable_random"),
+		scalar("stable_error", C.dorisgo_stable_error, mapping.TypeSQLNull, mapping.TypeVarchar),
+		scalar("late_zero", C.dorisgo_late_zero, bigint, mapping.TypeAny).with(ownNulls),
+	}
+}
+
 func registerFunctions(c *conn) error {
-	for _, f := range slices.Concat(decimalFunctions(), textFunctions(), searchFunctions(), momentFunctions(), instantFunctions(), variantNumberFunctions(), stableFunctions(), []function{zoneFunction(), calendarFunction(), randomFunction(), wrapSumFunction(), deadFunction(), floorFunction()}) {
+	for _, f := range slices.Concat(decimalFunctions(), textFunctions(), otherFunctions()) {
 		if err := f.register(c); err != nil {
 			return err
 		}

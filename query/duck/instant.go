@@ -1,10 +1,5 @@
 package duck
 
-// void dorisgo_local_time(void *, void *, void *);
-// void dorisgo_instant_of(void *, void *, void *);
-// void dorisgo_instant_near(void *, void *, void *);
-// void dorisgo_instant_like(void *, void *, void *);
-// void dorisgo_floor_instant(void *, void *, void *);
 import "C"
 
 import (
@@ -15,18 +10,8 @@ import (
 	"dorisgo/value"
 )
 
-// instantFunctions are the methods of value.Clock. Their second argument is a zone, named as for moment.
+// These functions are the methods of value.Clock. Their second argument is a zone, named as for moment.
 // DuckDB's own conversions take each value apart, which is far slower.
-func instantFunctions() []function {
-	const plain, zone = mapping.TypeTimestamp, mapping.TypeVarchar
-	return []function{
-		scalar("local_time", C.dorisgo_local_time, plain, plain, zone),
-		scalar("instant_of", C.dorisgo_instant_of, plain, plain, zone),
-		scalar("instant_near", C.dorisgo_instant_near, plain, plain, zone, plain),
-		scalar("instant_like", C.dorisgo_instant_like, plain, plain, zone, plain),
-		scalar("floor_instant", C.dorisgo_floor_instant, plain, plain, zone, mapping.TypeBigInt),
-	}
-}
 
 // words is an argument whose values have 8 bytes.
 func words(input unsafe.Pointer, arg int) []int64 {

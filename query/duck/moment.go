@@ -1,8 +1,5 @@
 package duck
 
-// void dorisgo_moment(void *, void *, void *);
-// void dorisgo_formatted_moment(void *, void *, void *);
-// void dorisgo_parse_instant(void *, void *, void *);
 import "C"
 
 import (
@@ -16,18 +13,9 @@ import (
 	"dorisgo/value"
 )
 
-// momentFunctions make a TIMESTAMP of a text and of a second one that all rows share.
-func momentFunctions() []function {
-	return []function{
-		ofTexts("moment", 2, mapping.TypeTimestamp, C.dorisgo_moment).with(bindConnection),
-		ofTexts("formatted_moment", 2, mapping.TypeTimestamp, C.dorisgo_formatted_moment).with(bindConnection),
-		ofTexts("parse_instant", 2, mapping.TypeTimestamp, C.dorisgo_parse_instant).with(bindConnection),
-	}
-}
-
 // moment(text, zone) is the TIMESTAMP that a text means by the rules of package value, NULL for
 // one that means none. DuckDB's own casts know other spellings and no zones. The zone, to which
-// texts with a zone of their own are converted, is a name, or seconds east of UTC.
+// texts with a zone of their own are converted, is a name, or seconds east of UTC, and the same in all rows.
 //
 //export dorisgo_moment
 func dorisgo_moment(info, input, output unsafe.Pointer) {

@@ -22,10 +22,6 @@ import (
 // in a statement. seeded_random(seed) numbers the rows that it is asked for, so that
 // the same statement gets the same sequence again.
 
-func randomFunction() function {
-	return drawFunction("seeded_random").with(mapping.ScalarFunctionSetVolatile)
-}
-
 // countsRows reports whether SQL may call a drawFunction, whose plan keeps its count from one run to the next.
 func countsRows(sql string) bool { return strings.Contains(sql, "_random(") }
 

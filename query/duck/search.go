@@ -1,11 +1,5 @@
 package duck
 
-/*
-void dorisgo_text_match(void *, void *, void *);
-void dorisgo_array_match(void *, void *, void *);
-void dorisgo_variant_match(void *, void *, void *);
-void dorisgo_text_words(void *, void *, void *);
-*/
 import "C"
 
 import (
@@ -21,18 +15,10 @@ import (
 	"dorisgo/value"
 )
 
-// searchFunctions are those of text search. text_match(text, query, mode, analyzer) is a MATCH
+// These are the functions of text search. text_match(text, query, mode, analyzer) is a MATCH
 // operator, array_match the same for the canonical text of an ARRAY of texts, variant_match for a
 // VARIANT, and text_words(text, analyzer) an ARRAY of words. Modes and analyzers are package fulltext's,
 // and the same in all rows.
-func searchFunctions() []function {
-	return []function{
-		ofTexts("text_match", 4, mapping.TypeBoolean, C.dorisgo_text_match),
-		ofTexts("array_match", 4, mapping.TypeBoolean, C.dorisgo_array_match),
-		ofTexts("variant_match", 4, mapping.TypeBoolean, C.dorisgo_variant_match),
-		ofTexts("text_words", 2, mapping.TypeVarchar, C.dorisgo_text_words),
-	}
-}
 
 //export dorisgo_text_match
 func dorisgo_text_match(info, input, output unsafe.Pointer) {

@@ -1,8 +1,5 @@
 package duck
 
-/*
-void dorisgo_wrap_sum(void *, void *, void *);
-*/
 import "C"
 
 import (
@@ -59,12 +56,8 @@ func wideSumOf(v string, t value.Type, over string) (high, fitting string) {
 	return high, fmt.Sprintf("CASE WHEN (%s >> 64) = %s + (%s >> 64) THEN %s END", wrapped, high, low, total)
 }
 
-// wrapSumFunction is value.WrapSum as wrap_sum(high, low, least, most).
-func wrapSumFunction() function {
-	const huge = mapping.TypeHugeInt
-	return scalar("wrap_sum", C.dorisgo_wrap_sum, huge, huge, huge, huge, huge)
-}
-
+// wrap_sum(high, low, least, most) is value.WrapSum.
+//
 //export dorisgo_wrap_sum
 func dorisgo_wrap_sum(_, input, output unsafe.Pointer) {
 	chunk, out := mapping.DataChunk{Ptr: input}, writable(output)

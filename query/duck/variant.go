@@ -1,7 +1,5 @@
 package duck
 
-// void dorisgo_variant_bigint(void *, void *, void *);
-// void dorisgo_variant_double(void *, void *, void *);
 import "C"
 
 import (
@@ -10,8 +8,6 @@ import (
 	"math"
 	"strconv"
 	"unsafe"
-
-	"github.com/duckdb/duckdb-go/v2/mapping"
 
 	"dorisgo/value"
 	"dorisgo/value/domain"
@@ -64,15 +60,9 @@ func dorisgo_variant_element(info, input, output unsafe.Pointer) {
 	})
 }
 
-// variantNumberFunctions are variant_bigint(v) and variant_double(v). Unlike a cast, a function
+// variant_bigint(v) and variant_double(v) are the number that v spells. Unlike a cast, a function
 // is called once for each distinct value of a column that has a dictionary.
-func variantNumberFunctions() []function {
-	return []function{
-		ofTexts("variant_bigint", 1, mapping.TypeBigInt, C.dorisgo_variant_bigint),
-		ofTexts("variant_double", 1, mapping.TypeDouble, C.dorisgo_variant_double),
-	}
-}
-
+//
 //export dorisgo_variant_bigint
 func dorisgo_variant_bigint(_, input, output unsafe.Pointer) {
 	eachWord(input, output, variantInteger)

@@ -4,8 +4,6 @@ package duck
 #include <stdbool.h>
 
 bool dorisgo_is_planning(void);
-void dorisgo_late_zero(void *, void *, void *);
-void dorisgo_stable_error(void *, void *, void *);
 */
 import "C"
 
@@ -23,14 +21,6 @@ import (
 
 // DuckDB 2 refuses volatile calls in the PARTITION BY and ORDER BY of a window, which frontends of any release
 // may send. Such a statement runs with substitutes that do the same, but are not declared volatile.
-
-func stableFunctions() []function {
-	return []function{
-		drawFunction("stable_random"),
-		scalar("stable_error", C.dorisgo_stable_error, mapping.TypeSQLNull, mapping.TypeVarchar),
-		scalar("late_zero", C.dorisgo_late_zero, mapping.TypeBigInt, mapping.TypeAny).with(ownNulls),
-	}
-}
 
 // drawnInPlanner is our own error, of which only the text passes through DuckDB.
 const drawnInPlanner = "a random value cannot be a constant"

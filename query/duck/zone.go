@@ -1,6 +1,5 @@
 package duck
 
-// void dorisgo_zone_offset(void *, void *, void *);
 import "C"
 
 import (
@@ -9,13 +8,10 @@ import (
 	"github.com/duckdb/duckdb-go/v2/mapping"
 )
 
-// zoneFunction is zone_offset(seconds, zone, local): how many seconds a zone is east of UTC
+// zone_offset(seconds, zone, local) is how many seconds a zone is east of UTC
 // at a time since 1970, which is in UTC or, with local, on the zone's own clocks. The last
 // two arguments are the same in all rows; the zone is named as for moment.
-func zoneFunction() function {
-	return scalar("zone_offset", C.dorisgo_zone_offset, mapping.TypeBigInt, mapping.TypeBigInt, mapping.TypeVarchar, mapping.TypeBoolean)
-}
-
+//
 //export dorisgo_zone_offset
 func dorisgo_zone_offset(info, input, output unsafe.Pointer) {
 	clock, seconds := clockOf(info, input), copyWords(input, output)
