@@ -131,10 +131,7 @@ func firstPlace(i int) int64 { return int64(i) << 32 }
 func (f *folding) hot(ctx context.Context, c *conn, table string) (string, error) {
 	n, number := len(f.cols), value.Type{Kind: value.BigInt}
 	cols := slices.Concat(f.cols, []value.Column{{Name: "run_rank", Type: number}, {Name: "place", Type: number}})
-	if err := c.createTable(ctx, table, cols); err != nil {
-		return "", err
-	}
-	_, err := c.fillTable(ctx, table, cols, func(yield func(*block.Block, error) bool) {
+	err := c.copyToTable(ctx, table, cols, func(yield func(*block.Block, error) bool) {
 		out := block.New(value.Types(cols)) // several runs, since most are tiny
 		for i, r := range f.runs {
 			if r.Rows == nil {

@@ -5,7 +5,7 @@ import "context"
 // hotScans are the SELECTs of a relation's Blocks, Rows and Feed. With copied, the first two go to a table.
 func (c *conn) hotScans(ctx context.Context, in TableInput, copied bool) (scans []string, _ error) {
 	if copied {
-		if err := c.copyHot(ctx, in.Name+":hot", &in); err != nil {
+		if err := c.copyToTable(ctx, in.Name+":hot", in.Columns, in.HotRows()); err != nil {
 			return nil, err
 		}
 		scans, in.Blocks = append(scans, "SELECT * FROM "+quoteIdent(in.Name+":hot")), nil
@@ -15,13 +15,4 @@ func (c *conn) hotScans(ctx context.Context, in TableInput, copied bool) (scans 
 	}
 	in.Name += ":feed"
 	return append(scans, "SELECT * FROM "+quoteIdent(in.Name)), c.feed(ctx, in, resultBytes)
-}
-
-// copyHot makes a TEMP table of a relation's Blocks and Rows.
-func (c *conn) copyHot(ctx context.Context, table string, in *TableInput) error {
-	if err := c.createTable(ctx, table, in.Columns); err != nil {
-		return err
-	}
-	_, err := c.fillTable(ctx, table, in.Columns, in.HotRows())
-	return err
 }

@@ -65,10 +65,7 @@ func TestLimitsOfTypes(t *testing.T) {
 	// Files of earlier releases have the encodings of version 1.
 	old := filepath.Join(dir, "old.parquet")
 	if err := d.run(t.Context(), func(ctx context.Context, c *conn) error {
-		if err := c.createTable(ctx, "rows", cols); err != nil {
-			return err
-		}
-		if _, err := c.fillTable(ctx, "rows", cols, sequence(blocks)); err != nil {
+		if err := c.copyToTable(ctx, "rows", cols, sequence(blocks)); err != nil {
 			return err
 		}
 		ids, stored := make([]string, len(cols)), make([]string, len(cols))

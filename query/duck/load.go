@@ -17,23 +17,16 @@ import (
 // vectorSize is how many rows one of DuckDB's chunks takes.
 var vectorSize = int(mapping.VectorSize())
 
-// createTable makes the TEMP table name with one column for each of cols. It
-// belongs to the connection.
-func (c *conn) createTable(ctx context.Context, name string, cols []value.Column) error {
-	list := make([]string, len(cols))
+// copyToTable makes a TEMP table of blocks, which belongs to the connection. The blocks are not referenced afterwards.
+func (c *conn) copyToTable(ctx context.Context, name string, cols []value.Column, blocks iter.Seq2[*block.Block, error]) (err error) {
+	list, types := make([]string, len(cols)), make([]mapping.LogicalType, len(cols))
 	for i, col := range cols {
 		list[i] = quoteIdent(col.Name) + " " + col.Type.EngineName()
-	}
-	return c.exec(ctx, "CREATE TEMP TABLE "+quoteIdent(name)+" ("+strings.Join(list, ", ")+")")
-}
-
-// fillTable copies blocks to the end of a TEMP table made by createTable and
-// returns the number of rows. The blocks are not referenced afterwards.
-func (c *conn) fillTable(ctx context.Context, name string, cols []value.Column, blocks iter.Seq2[*block.Block, error]) (rows int64, err error) {
-	types := make([]mapping.LogicalType, len(cols))
-	for i, col := range cols {
 		types[i] = logicalType(col.Type)
 		defer mapping.DestroyLogicalType(&types[i])
+	}
+	if err := c.exec(ctx, "CREATE TEMP TABLE "+quoteIdent(name)+" ("+strings.Join(list, ", ")+")"); err != nil {
+		return err
 	}
 	chunk := mapping.CreateDataChunk(types)
 	defer mapping.DestroyDataChunk(&chunk)
@@ -41,7 +34,7 @@ func (c *conn) fillTable(ctx context.Context, name string, cols []value.Column, 
 	if mapping.AppenderCreateExt(c.raw, "temp", "main", name, &app) == mapping.StateError {
 		err := appendError(app)
 		mapping.AppenderDestroy(&app)
-		return 0, err
+		return err
 	}
 	// Destroying would flush again after an error; clearing first avoids it.
 	defer func() {
@@ -52,19 +45,18 @@ func (c *conn) fillTable(ctx context.Context, name string, cols []value.Column, 
 	}()
 	for b, err := range blocks {
 		if err != nil {
-			return rows, err
+			return err
 		}
 		if err := checkBlock(name, b, cols); err != nil {
-			return rows, err
+			return err
 		}
 		for from := 0; from < b.Rows(); from += vectorSize {
 			if err := c.appendChunk(ctx, app, chunk, b, from, min(from+vectorSize, b.Rows())); err != nil {
-				return rows, err
+				return err
 			}
 		}
-		rows += int64(b.Rows())
 	}
-	return rows, c.call(ctx, func() error {
+	return c.call(ctx, func() error {
 		if mapping.AppenderFlush(app) == mapping.StateError {
 			return appendError(app)
 		}

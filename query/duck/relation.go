@@ -81,7 +81,7 @@ func (c *conn) create(ctx context.Context, in TableInput, ordered bool) error {
 			return c.feed(ctx, in, resultBytes)
 		}
 		if in.Feed == nil {
-			return c.copyHot(ctx, in.Name, &in)
+			return c.copyToTable(ctx, in.Name, in.Columns, in.HotRows())
 		}
 	}
 	parts, err := c.hotScans(ctx, in, copied)
@@ -129,12 +129,8 @@ func (c *conn) createFrom(ctx context.Context, in *TableInput, mayFeed bool) err
 	if !ok {
 		return c.feed(ctx, TableInput{Name: in.Name, Columns: cols, Blocks: []*block.Block{few}}, resultBytes)
 	}
-	if err := c.createTable(ctx, in.Name, cols); err != nil {
-		return err
-	}
 	rest := TableInput{Blocks: []*block.Block{few}, Rows: resumed(b, err, next)}
-	_, err = c.fillTable(ctx, in.Name, cols, rest.HotRows())
-	return err
+	return c.copyToTable(ctx, in.Name, cols, rest.HotRows())
 }
 
 // byStoredColumns divides the files into relations whose files can share a scan: they store the
@@ -148,7 +144,7 @@ func (in *TableInput) byStoredColumns(ctx context.Context) (parts []*TableInput,
 		i := slices.IndexFunc(parts, func(o *TableInput) bool { return value.SameColumns(o.Columns, cols) })
 		if i < 0 {
 			i = len(parts)
-			parts = append(parts, &TableInput{Name: fmt.Sprintf("%s:files:%d", in.Name, i), Columns: cols})
+			parts = append(parts, &TableInput{Columns: cols})
 		}
 		parts[i].Files = append(parts[i].Files, f)
 	}
@@ -204,7 +200,9 @@ func scanFiles(cols []value.Column, list []File, rowNumbers bool, virtual ...str
 // readFiles is the call of read_parquet with the entries of a schema map.
 func readFiles(list []File, schema string, rowNumbers bool) string {
 	var rows int64
-	for _, f := range list {
+	paths := make([]string, len(list))
+	for i, f := range list {
+		paths[i] = quoteString(f.Path)
 		rows += f.RowsRead()
 	}
 	// With a schema map the planner reads no footer, and would guess the rows from the size of a file.
@@ -212,16 +210,7 @@ func readFiles(list []File, schema string, rowNumbers bool) string {
 	if rowNumbers {
 		extra += ", file_row_number = true"
 	}
-	return fmt.Sprintf("read_parquet(%s, schema = MAP {%s}%s)", pathList(list), schema, extra)
-}
-
-// pathList is a SQL list of the files' paths.
-func pathList(files []File) string {
-	paths := make([]string, len(files))
-	for i, f := range files {
-		paths[i] = quoteString(f.Path)
-	}
-	return "[" + strings.Join(paths, ", ") + "]"
+	return fmt.Sprintf("read_parquet([%s], schema = MAP {%s}%s)", strings.Join(paths, ", "), schema, extra)
 }
 
 // HotRows are Blocks, then Rows.
