@@ -56,7 +56,7 @@ const interruptEvery = 20 * time.Millisecond
 // call runs fn, a call into DuckDB, interrupts it when ctx ends, and waits for
 // it in any case. If ctx ended and fn failed, the reason of ctx is the error.
 func (c *conn) call(ctx context.Context, fn func() error) error {
-	if err := ended(ctx); err != nil {
+	if err := context.Cause(ctx); err != nil {
 		return err
 	}
 	if c.client != nil {
@@ -88,7 +88,7 @@ func (c *conn) call(ctx context.Context, fn func() error) error {
 		<-stopped
 	}
 	if err != nil {
-		if cause := ended(ctx); cause != nil {
+		if cause := context.Cause(ctx); cause != nil {
 			return cause
 		}
 		if cause := c.feedErr.Load(); cause != nil {

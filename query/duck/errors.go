@@ -1,7 +1,6 @@
 package duck
 
 import (
-	"context"
 	"errors"
 	"regexp"
 	"slices"
@@ -86,12 +85,4 @@ func clientError(err error) error {
 func firstLine(s string) string {
 	s, _, _ = strings.Cut(s, "\n")
 	return s
-}
-
-// ended is the reason why ctx ended, or nil while it has not.
-func ended(ctx context.Context) error {
-	if ctx.Err() == nil {
-		return nil
-	}
-	return context.Cause(ctx)
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
@@ -30,8 +31,7 @@ type instance struct {
 	disabled     map[string]int
 	optimizersMu sync.Mutex
 
-	mu     sync.Mutex
-	refs   int
+	refs   atomic.Int32
 	closed chan struct{}
 }
 
@@ -55,27 +55,21 @@ func openInstance(o Options) (*instance, error) {
 	if o.TempDir != "" {
 		o.TempDir = filepath.Join(o.TempDir, tempDirPrefix+rand.Text())
 	}
-	var cfg mapping.Config
-	if mapping.CreateConfig(&cfg) == mapping.StateError {
-		return nil, fmt.Errorf("duck: cannot make a configuration")
-	}
-	defer mapping.DestroyConfig(&cfg)
 	var db mapping.Database
 	var msg string
-	if mapping.OpenExt("", &db, cfg, &msg) == mapping.StateError {
+	if mapping.OpenExt("", &db, mapping.Config{}, &msg) == mapping.StateError {
 		return nil, fmt.Errorf("duck: cannot open an instance: %s", msg)
 	}
-	in := &instance{db: db, tempDir: o.TempDir, memory: o.MemoryLimitBytes, spare: o.spare, refs: 1, closed: make(chan struct{})}
-	in.disabled = map[string]int{}
+	in := &instance{db: db, tempDir: o.TempDir, memory: o.MemoryLimitBytes, spare: o.spare, disabled: map[string]int{}, closed: make(chan struct{})}
+	in.retain()
+	defer in.release()
 	if list := o.disabledOptimizers(); list != "" {
 		in.disabled[list] = 1
 	}
 	c, err := in.connect()
 	if err != nil {
-		in.release()
 		return nil, err
 	}
-	defer in.release()
 	defer c.close()
 	if err := c.capAllocators(); err != nil {
 		return nil, err
@@ -92,17 +86,10 @@ func openInstance(o Options) (*instance, error) {
 	return in, nil
 }
 
-func (in *instance) retain() {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	in.refs++
-}
+func (in *instance) retain() { in.refs.Add(1) }
 
 func (in *instance) release() {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	in.refs--
-	if in.refs == 0 {
+	if left := in.refs.Add(-1); left == 0 {
 		mapping.Close(&in.db)
 		_ = os.RemoveAll(in.tempDir) // or else RemoveLeftovers does
 		close(in.closed)

@@ -142,7 +142,7 @@ func (r *Rows) fetch(ctx context.Context) (chunk mapping.DataChunk, err error) {
 	defer cancel(nil)
 	stop := context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })
 	defer stop()
-	if err := ended(ctx); err != nil {
+	if err := context.Cause(ctx); err != nil {
 		return chunk, err
 	}
 	err = r.conn.call(both, func() error {
@@ -158,7 +158,7 @@ func (r *Rows) fetch(ctx context.Context) (chunk mapping.DataChunk, err error) {
 	}
 	if err == nil && chunk.Ptr == nil {
 		// An interrupted fetch may look like the end.
-		err = ended(both)
+		err = context.Cause(both)
 	}
 	return chunk, err
 }

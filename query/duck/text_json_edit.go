@@ -33,14 +33,13 @@ func compactJSON(text string) (string, bool) {
 //
 //export dorisgo_json_edit
 func dorisgo_json_edit(info, input, output unsafe.Pointer) {
-	var failed error
 	eachText(info, input, output, func(a []string) (string, bool) {
 		path, err := jsonPath(a[2])
 		if err == nil && a[1] == "remove" && path == nil {
 			err = fmt.Errorf("json_remove cannot remove the whole document: %q", a[2])
 		}
 		if err != nil {
-			failed = err
+			failCall(info, err.Error())
 			return "", false
 		}
 		doc, ok := compactJSON(a[0])
@@ -49,9 +48,6 @@ func dorisgo_json_edit(info, input, output unsafe.Pointer) {
 		}
 		return jsonEdit{a[1], a[3]}.apply(doc, path), true
 	})
-	if failed != nil {
-		failCall(info, failed.Error())
-	}
 }
 
 func jsonPath(text string) ([]jsonscan.Step, error) {

@@ -37,41 +37,29 @@ func logicalType(t value.Type) mapping.LogicalType {
 	return mapping.CreateLogicalType(id)
 }
 
+// resultKinds has the engine's types whose Doris types need no parameter.
+var resultKinds = map[mapping.Type]value.Kind{
+	mapping.TypeBoolean: value.Boolean, mapping.TypeTinyInt: value.TinyInt, mapping.TypeSmallInt: value.SmallInt,
+	mapping.TypeInteger: value.Int, mapping.TypeBigInt: value.BigInt, mapping.TypeHugeInt: value.LargeInt,
+	mapping.TypeUTinyInt: value.SmallInt, mapping.TypeUSmallInt: value.Int, mapping.TypeUInteger: value.BigInt, mapping.TypeUBigInt: value.LargeInt,
+	mapping.TypeFloat: value.Float, mapping.TypeDouble: value.Double, mapping.TypeDate: value.Date, mapping.TypeTimestampS: value.DateTime,
+	mapping.TypeVarchar: value.String, mapping.TypeSQLNull: value.Int,
+}
+
 // resultType is the Doris type of a result column.
 func resultType(lt mapping.LogicalType) (value.Type, error) {
-	switch id := mapping.GetTypeId(lt); id {
-	case mapping.TypeBoolean:
-		return value.Type{Kind: value.Boolean}, nil
-	case mapping.TypeTinyInt:
-		return value.Type{Kind: value.TinyInt}, nil
-	case mapping.TypeSmallInt, mapping.TypeUTinyInt:
-		return value.Type{Kind: value.SmallInt}, nil
-	case mapping.TypeInteger, mapping.TypeUSmallInt, mapping.TypeSQLNull:
-		return value.Type{Kind: value.Int}, nil
-	case mapping.TypeBigInt, mapping.TypeUInteger:
-		return value.Type{Kind: value.BigInt}, nil
-	case mapping.TypeUBigInt, mapping.TypeHugeInt:
-		return value.Type{Kind: value.LargeInt}, nil
-	case mapping.TypeFloat:
-		return value.Type{Kind: value.Float}, nil
-	case mapping.TypeDouble:
-		return value.Type{Kind: value.Double}, nil
-	case mapping.TypeDecimal:
+	id := mapping.GetTypeId(lt)
+	switch {
+	case id == mapping.TypeDecimal:
 		return value.Type{Kind: value.Decimal, Precision: mapping.DecimalWidth(lt), Scale: mapping.DecimalScale(lt)}, nil
-	case mapping.TypeDate:
-		return value.Type{Kind: value.Date}, nil
-	case mapping.TypeTimestamp:
+	case id == mapping.TypeTimestamp:
 		return value.Type{Kind: value.DateTime, Scale: value.MaxDateTimeScale}, nil
-	case mapping.TypeTimestampS:
-		return value.Type{Kind: value.DateTime}, nil
-	case mapping.TypeVarchar:
-		if mapping.LogicalTypeGetAlias(lt) == "JSON" {
-			return value.Type{Kind: value.JSON}, nil
-		}
-		return value.Type{Kind: value.String}, nil
-	default:
+	case id == mapping.TypeVarchar && mapping.LogicalTypeGetAlias(lt) == "JSON":
+		return value.Type{Kind: value.JSON}, nil
+	case resultKinds[id] == value.Invalid:
 		return value.Type{}, doriserr.New(doriserr.Unsupported, "result columns of the engine's type %s are not supported", typeName(id))
 	}
+	return value.Type{Kind: resultKinds[id]}, nil
 }
 
 func typeName(id mapping.Type) string {
