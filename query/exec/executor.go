@@ -355,14 +355,15 @@ func (f *fragment) input(ctx context.Context, t *bepb.QueryTable) (*duck.TableIn
 	return in, nil
 }
 
-// pinAll pins a relation's tablets until close.
-func (f *fragment) pinAll(ctx context.Context, t *bepb.QueryTable) error {
-	for _, tablet := range t.Tablets {
+// pinAll pins tablets until close.
+func (f *fragment) pinAll(ctx context.Context, tablets []*bepb.ScanTablet) ([]*storage.Snapshot, error) {
+	first := len(f.pins)
+	for _, tablet := range tablets {
 		s, err := f.pin(ctx, tablet)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		f.pins = append(f.pins, s)
 	}
-	return nil
+	return f.pins[first:], nil
 }

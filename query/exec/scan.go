@@ -133,7 +133,7 @@ func (c *copier) run(ctx context.Context) (err error) {
 	var scan *tablescan.Scan
 	err = c.inTurn(ctx, func() (err error) {
 		// All at once, since their versions may be merged away while the first ones are read.
-		if err := c.pinAll(ctx, t); err != nil {
+		if _, err := c.pinAll(ctx, t.Tablets); err != nil {
 			return err
 		}
 		scan, err = c.openScan(ctx, t, c.pins)

@@ -9,7 +9,6 @@ import (
 	"dorisgo/query/duck"
 	"dorisgo/query/exec/shortcut"
 	"dorisgo/rpc/bepb"
-	"dorisgo/storage"
 	"dorisgo/storage/tablescan"
 	"dorisgo/value"
 )
@@ -22,12 +21,7 @@ func (f *fragment) addByShortcut(ctx context.Context, in *duck.TableInput, t *be
 		return err
 	}
 	taken, err := shortcut.Take(ctx, shortcut.Source{
-		Table: t, Scan: scan, Logger: cmp.Or(f.Logger, slog.Default()), Measure: duck.Measure,
-		Pin: func(ctx context.Context, tablets []*bepb.ScanTablet) ([]*storage.Snapshot, error) {
-			first := len(f.pins)
-			err := f.pinAll(ctx, &bepb.QueryTable{Tablets: tablets})
-			return f.pins[first:], err
-		},
+		Table: t, Scan: scan, Pin: f.pinAll, Logger: cmp.Or(f.Logger, slog.Default()), Measure: duck.Measure,
 		Filter: func(ctx context.Context, cols []value.Column, rows *block.Block) (*block.Block, error) {
 			return f.filter(ctx, t.Shortcut.Filter, duck.TableInput{Name: t.Name, Columns: cols, Blocks: []*block.Block{rows}, Prefiltered: true})
 		},

@@ -26,14 +26,14 @@ func (f *fragment) addTablets(ctx context.Context, in *duck.TableInput, t *bepb.
 	if t.Shortcut != nil {
 		return f.addByShortcut(ctx, in, t)
 	}
-	first := len(f.pins)
-	if err := f.pinAll(ctx, t); err != nil {
+	pins, err := f.pinAll(ctx, t.Tablets)
+	if err != nil {
 		return err
 	}
 	if t.Plain && !f.request.Background { // only a feed can be throttled
-		return f.addPlain(ctx, in, f.pins[first:])
+		return f.addPlain(ctx, in, pins)
 	}
-	scan, err := f.openScan(ctx, t, f.pins[first:])
+	scan, err := f.openScan(ctx, t, pins)
 	if err != nil {
 		return err
 	}

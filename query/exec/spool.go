@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -137,11 +138,8 @@ func (r *result) open() (err error) {
 
 // end notes that no block comes any more, and why.
 func (r *result) end(err error) {
-	if err == nil {
-		err = io.EOF
-	}
 	r.mu.Lock()
-	r.err = err
+	r.err = cmp.Or(err, io.EOF)
 	r.mu.Unlock()
 	signal(r.more)
 }

@@ -178,22 +178,18 @@ func gather(tablets []*tablet) bool {
 // Holders are the backends on which q can read a tablet at a version. If there is none,
 // the error is NoBackend and says why.
 func (q *Query) Holders(st *meta.State, t *meta.Table, part *meta.Partition, tb *meta.Tablet, version int64) ([]int64, error) {
-	r := reader{Query: q, st: st}
-	if on := r.holders(part, tb, version); len(on) > 0 {
-		return on, nil
-	}
-	return nil, doriserr.New(doriserr.NoBackend, "tablet %d of table %s has no replica that can be read: %s", tb.ID, t.Name, r.describe(part, tb, version))
-}
-
-func (r *reader) holders(part *meta.Partition, t *meta.Tablet, version int64) []int64 {
 	var on []int64
-	for _, rep := range t.Replicas {
-		b := r.st.Backend(rep.BackendID)
-		if b != nil && b.Alive && !rep.Cloning && !r.Avoid.HasReplica(t.ID, b.ID) && r.st.GapFree(part.ID, t.ID, b.ID) >= version {
+	for _, rep := range tb.Replicas {
+		b := st.Backend(rep.BackendID)
+		if b != nil && b.Alive && !rep.Cloning && !q.Avoid.HasReplica(tb.ID, b.ID) && st.GapFree(part.ID, tb.ID, b.ID) >= version {
 			on = append(on, b.ID)
 		}
 	}
-	return r.Suspects.Least(on)
+	if len(on) > 0 {
+		return q.Suspects.Least(on), nil
+	}
+	r := reader{Query: q, st: st}
+	return nil, doriserr.New(doriserr.NoBackend, "tablet %d of table %s has no replica that can be read: %s", tb.ID, t.Name, r.describe(part, tb, version))
 }
 
 // coordinator is the backend that can read most of the tablets, any live one
