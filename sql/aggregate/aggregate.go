@@ -79,8 +79,7 @@ func (c Call) Translate(rules *function.Translator, args []function.Value) (func
 	if !aggregates {
 		f = windowFuncs[c.Name]
 	}
-	switch {
-	case len(args) < f.min || len(args) > f.max:
+	if len(args) < f.min || len(args) > f.max {
 		return operand{}, function.WrongArity(c.Name, len(args))
 	}
 	o := c.origin(rules, args)

@@ -87,8 +87,6 @@ func count(t *translator, a []operand) (operand, error) {
 
 func sum(t *translator, a []operand) (operand, error) { return t.sum(a[0], t.call.Distinct), nil }
 
-func avg(t *translator, a []operand) (operand, error) { return t.avg(a[0], t.call.Distinct), nil }
-
 // countDistinct is exact: DuckDB's sketch is a tenth off on average, and cannot travel between backends.
 func countDistinct(t *translator, a []operand) (operand, error) { return t.countOf(a, true), nil }
 
@@ -278,15 +276,15 @@ func (t *translator) sum(a operand, distinct bool) operand {
 }
 
 // avg of decimals is a decimal.
-func (t *translator) avg(a operand, distinct bool) operand {
-	if a.Null {
-		return operand{Node: t.agg("avg", expr.SQL("CAST(NULL AS DOUBLE)")), Type: doubleType}
+func avg(t *translator, a []operand) (operand, error) {
+	if a[0].Null {
+		return operand{Node: t.agg("avg", expr.SQL("CAST(NULL AS DOUBLE)")), Type: doubleType}, nil
 	}
-	n := t.Number(a)
+	n, distinct := t.Number(a[0]), t.call.Distinct
 	if n.Class() == function.DecimalClass {
-		return t.ExactMean(t.sum(n, distinct), t.countOf([]operand{n}, distinct))
+		return t.ExactMean(t.sum(n, distinct), t.countOf([]operand{n}, distinct)), nil
 	}
-	return operand{Node: t.aggOf("avg", distinct, n.Node), Type: doubleType}
+	return operand{Node: t.aggOf("avg", distinct, n.Node), Type: doubleType}, nil
 }
 
 func groupConcat(t *translator, args []operand) (operand, error) {

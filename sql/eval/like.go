@@ -8,13 +8,11 @@ import (
 // Like reports whether s matches a LIKE pattern: % is any text, _ any
 // character, a backslash escapes the next character. Case does not matter, as in
 // SHOW statements.
-func Like(pattern, s string) bool { return like(strings.ToLower(pattern), strings.ToLower(s)) }
+func Like(pattern, s string) bool { return LikeExactly(strings.ToLower(pattern), strings.ToLower(s)) }
 
-// LikeExactly is Like where case matters.
-func LikeExactly(pattern, s string) bool { return like(pattern, s) }
-
-// like goes back only to the last %, hence takes at most len(p)*len(s) steps.
-func like(p, s string) bool {
+// LikeExactly is Like where case matters. It goes back only to the last %, hence takes
+// at most len(p)*len(s) steps.
+func LikeExactly(p, s string) bool {
 	var backP, backS string
 	back := false
 	for len(s) > 0 {

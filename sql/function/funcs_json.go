@@ -35,10 +35,8 @@ var jsonFuncs = map[string]entry{
 		}
 		return Typed(IntType, "CAST(CASE json_type($1) WHEN 'ARRAY' THEN json_array_length($1) WHEN 'OBJECT' THEN len(json_keys($1)) ELSE CASE WHEN $1 IS NOT NULL THEN 1 END END AS INTEGER)", s), nil
 	}),
-	"json_valid": takes(1, 1, func(t *Translator, a []Value) (Value, error) {
-		// The engine's own takes NaN and trailing commas, which a JSON column refuses.
-		return Typed(BoolType, "(CASE WHEN $1 IS NOT NULL THEN json_compact($1) IS NOT NULL END)", AsText(a[0])), nil
-	}),
+	// The engine's own takes NaN and trailing commas, which a JSON column refuses.
+	"json_valid": bare(BoolType, "(CASE WHEN $1 IS NOT NULL THEN json_compact($1) IS NOT NULL END)", aText),
 
 	"json_extract_largeint": takes(2, 2, jsonCast(largeType)),
 	"json_extract_bool":     takes(2, 2, jsonCast(BoolType)),
@@ -245,18 +243,17 @@ func jsonArray(_ *Translator, a []Value) (Value, error) {
 }
 
 func jsonObject(t *Translator, a []Value) (Value, error) {
-	if len(a)%2 != 0 {
-		return Value{}, doriserr.New(doriserr.Analysis, "json_object needs a value for each key")
+	keys, vals, err := alternating("json_object", a)
+	if err != nil {
+		return Value{}, err
 	}
 	var pairs []*expr.Node
-	var keys []Value
-	for i := 0; i < len(a); i += 2 {
-		key := AsText(a[i])
-		keys = append(keys, a[i])
-		if a[i].Literal == nil && !t.OneRow {
+	for i, k := range keys {
+		key := AsText(k)
+		if k.Literal == nil && !t.OneRow {
 			key = expr.SQL("COALESCE($1, $2)", key, t.Failure(expr.Quote("a key of json_object is NULL")))
 		}
-		pairs = append(pairs, expr.SQL("CAST(to_json($1) AS VARCHAR) || ':' || $2", key, JSONMember(a[i+1])))
+		pairs = append(pairs, expr.SQL("CAST(to_json($1) AS VARCHAR) || ':' || $2", key, JSONMember(vals[i])))
 	}
 	object, err := jsonOf("{", pairs, "}")
 	if t.OneRow { // a load's expression fails by giving NULL

@@ -2,7 +2,6 @@ package function
 
 import (
 	"slices"
-	"strconv"
 
 	"dorisgo/sql/expr"
 	"dorisgo/sql/ranges"
@@ -190,11 +189,8 @@ var roundFuncs = map[string]entry{
 
 // digitsArg is a literal number of digits.
 func digitsArg(e Value) (int, bool) {
-	if e.Literal == nil || e.Class() != IntegerClass {
-		return 0, false
-	}
-	n, err := strconv.Atoi(e.Literal.Text)
-	return n, err == nil && n >= -value.MaxDecimalPrecision && n <= value.MaxDecimalPrecision
+	n, ok := literalInt(e)
+	return n, ok && n >= -value.MaxDecimalPrecision && n <= value.MaxDecimalPrecision
 }
 
 // whole is ceil or floor: integers as they are, decimals as a BIGINT if that

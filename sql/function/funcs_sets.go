@@ -130,11 +130,7 @@ func leftToRight(operation string, operand expr.Template) entry {
 func unlessAllNull(f entry) entry {
 	return takes(f.min, f.max, func(t *Translator, a []Value) (Value, error) {
 		set, err := f.build(t, a)
-		operands := make([]*expr.Node, len(a))
-		for i, x := range a {
-			operands[i] = AsText(x)
-		}
-		return Typed(set.Type, "(CASE WHEN COALESCE($1) IS NOT NULL THEN $2 END)", operands, set.Node), err
+		return Typed(set.Type, "(CASE WHEN COALESCE($1) IS NOT NULL THEN $2 END)", each(a, AsText), set.Node), err
 	})
 }
 

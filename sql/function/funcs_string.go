@@ -386,11 +386,8 @@ func (t *Translator) tooLong(name string) *expr.Node {
 
 // fits reports whether a text of size bytes, times a literal count, is within maxMade.
 func fits(size int, times Value) bool {
-	if times.Literal == nil || times.Class() != IntegerClass {
-		return false
-	}
-	n, err := strconv.Atoi(times.Literal.Text)
-	return err == nil && n <= maxMade/max(size, 1)
+	n, ok := literalInt(times)
+	return ok && n <= maxMade/max(size, 1)
 }
 
 func repeat(t *Translator, name string, what, times Value) (Value, error) {

@@ -194,10 +194,15 @@ func dateConstant(typ value.Type, text string) Value {
 }
 
 // ConstantCount reports whether e is a literal integer of at least least.
-func ConstantCount(e Value, least int64) bool {
+func ConstantCount(e Value, least int) bool {
+	n, ok := literalInt(e)
+	return ok && n >= least
+}
+
+func literalInt(e Value) (int, bool) {
 	if e.Literal == nil || e.Class() != IntegerClass {
-		return false
+		return 0, false
 	}
-	n, err := strconv.ParseInt(e.Literal.Text, 10, 64)
-	return err == nil && n >= least
+	n, err := strconv.Atoi(e.Literal.Text)
+	return n, err == nil
 }
