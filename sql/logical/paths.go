@@ -55,10 +55,7 @@ func (r *TableRef) member(c *Column, key string) *Column {
 	if r.Files != nil || r.Table.Keys == meta.AggregateKeys || len(r.paths) == maxPaths {
 		return nil
 	}
-	p := tablePath{column: c.Index, path: c.Path.Child(key)}
-	if c.Path != "" {
-		p.column = r.paths[c.Index].column
-	}
+	p := tablePath{column: r.wholeColumn(c), path: c.Path.Child(key)}
 	n := len(r.paths)
 	r.paths = append(r.paths, p)
 	return &Column{Ident: expr.Ident(pathName(n)), Table: r, Index: n, Path: p.path}

@@ -18,19 +18,17 @@ func (r *TableRef) patterns(t *Tree) (found []*bepb.ColumnPattern) {
 	if r.Plain || r.Shortcut.GetSummary() != nil {
 		return nil
 	}
-	for _, f := range r.known() {
-		for _, cond := range f.Conjuncts() {
-			if cond.Kind != expr.Operator || cond.Name != string(syntax.Like) || len(cond.Args) != 2 || len(found) == maxPatterns {
-				continue
-			}
-			x, p := cond.Args[0], cond.Args[1].Literal()
-			_, own := r.ColumnIndex(x)
-			switch {
-			case !own, function.ClassOf(x.Type) != function.TextClass, x.Type.IsJSON():
-			case p == nil, !p.String, p.Hex, len(p.Text) > maxPatternBytes, !utf8.ValidString(p.Text):
-			case !(&solver{t: t, ref: r}).guarantees(cond):
-				found = append(found, &bepb.ColumnPattern{Column: r.place(ColumnOf(x)), Like: p.Text})
-			}
+	for _, cond := range conjunctsOf(r.known()) {
+		if cond.Kind != expr.Operator || cond.Name != string(syntax.Like) || len(cond.Args) != 2 || len(found) == maxPatterns {
+			continue
+		}
+		x, p := cond.Args[0], cond.Args[1].Literal()
+		_, own := r.ColumnIndex(x)
+		switch {
+		case !own, function.ClassOf(x.Type) != function.TextClass, x.Type.IsJSON():
+		case p == nil, !p.String, p.Hex, len(p.Text) > maxPatternBytes, !utf8.ValidString(p.Text):
+		case !(&solver{t: t, ref: r}).guarantees(cond):
+			found = append(found, &bepb.ColumnPattern{Column: r.place(ColumnOf(x)), Like: p.Text})
 		}
 	}
 	return found

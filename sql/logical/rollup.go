@@ -264,7 +264,7 @@ func (r *Rollup) Summarizer(ref *TableRef) *Summarizer {
 		}
 		list = append(list, call)
 	}
-	query := expr.SQL("SELECT $1 FROM $2$3 GROUP BY $4 ORDER BY $4", list, expr.Ident(ref.Name), expr.Optional(" WHERE $1", expr.Join(r.where, " AND ")), groups)
+	query := expr.SQL("SELECT $1 FROM $2$3 GROUP BY $4 ORDER BY $4", list, expr.Ident(ref.Name), whereClause(r.where), groups)
 	for _, c := range usesOf(query).cols {
 		c.need()
 	}

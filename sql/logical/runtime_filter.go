@@ -137,7 +137,7 @@ func (f *RuntimeFilter) fromResult(q *Query, column int) bool {
 
 func (f *RuntimeFilter) fromTable(ref *TableRef, x *expr.Node) bool {
 	f.value, f.typ, f.Reads, f.Direct = x, x.Type, []int{ref.number}, true
-	f.rows = expr.SQL(" FROM $1$2", expr.Refer(ref.Name, ref), expr.Optional(" WHERE $1", expr.Join(ref.Filters, " AND ")))
+	f.rows = expr.SQL(" FROM $1$2", expr.Refer(ref.Name, ref), whereClause(ref.Filters))
 	return true
 }
 

@@ -65,10 +65,8 @@ func (w *Analysis) add(more Analysis) {
 
 func columnAnalysis(c *Column) Analysis {
 	switch {
-	case c.Table != nil && c.Path != "":
-		return tableColumn{c.Table, c.Table.paths[c.Index].column}.analysis()
 	case c.Table != nil:
-		return tableColumn{c.Table, c.Index}.analysis()
+		return tableColumn{c.Table, c.Table.wholeColumn(c)}.analysis()
 	case c.Inherited != nil:
 		return c.Inherited()
 	case c.Query == nil:

@@ -34,14 +34,12 @@ func (t *Tree) findShortcuts(q *Query) {
 
 // equalToOne finds x in the conditions x = 1 and x <= 1.
 func equalToOne(conds ...*expr.Node) (found []*expr.Node) {
-	for _, cond := range conds {
-		for _, c := range cond.Conjuncts() {
-			if !isEquality(c) && (c.Kind != expr.Compare || c.Name != string(syntax.LessEqual)) {
-				continue
-			}
-			if l := c.Args[1].Literal(); l != nil && l.Text == "1" && !l.String && !l.Hex {
-				found = append(found, c.Args[0])
-			}
+	for _, c := range conjunctsOf(conds) {
+		if !isEquality(c) && (c.Kind != expr.Compare || c.Name != string(syntax.LessEqual)) {
+			continue
+		}
+		if l := c.Args[1].Literal(); l != nil && l.Text == "1" && !l.String && !l.Hex {
+			found = append(found, c.Args[0])
 		}
 	}
 	return found

@@ -191,22 +191,18 @@ func (q *Query) countByWeight() {
 
 // replaceCalls puts other nodes in the place of the query's accumulators.
 func (q *Query) replaceCalls(with map[expr.ID]*expr.Node) {
-	for i := range q.Items {
-		q.Items[i].Node = q.Items[i].Node.Rewrite(accumulators(with))
-	}
-	for i := range q.Order {
-		q.Order[i].Key = q.Order[i].Key.Rewrite(accumulators(with))
-	}
-	q.Having, q.Qualify = q.Having.Rewrite(accumulators(with)), q.Qualify.Rewrite(accumulators(with))
-	q.calls = usesOf(q.outputs()...).calls
-}
-
-// accumulators replaces only those. The operand around one has the same ID, and keeps its type and meaning.
-func accumulators(with map[expr.ID]*expr.Node) func(*expr.Node) *expr.Node {
-	return func(n *expr.Node) *expr.Node {
-		if n.Kind != expr.Accumulator {
+	replace := func(n *expr.Node) *expr.Node {
+		if n.Kind != expr.Accumulator { // the operand around one has the same ID, and keeps its type and meaning
 			return nil
 		}
 		return with[n.ID()]
 	}
+	for i := range q.Items {
+		q.Items[i].Node = q.Items[i].Node.Rewrite(replace)
+	}
+	for i := range q.Order {
+		q.Order[i].Key = q.Order[i].Key.Rewrite(replace)
+	}
+	q.Having, q.Qualify = q.Having.Rewrite(replace), q.Qualify.Rewrite(replace)
+	q.calls = usesOf(q.outputs()...).calls
 }
