@@ -31,15 +31,6 @@ func historyRows(h *meta.History) string {
 	return "SELECT " + strings.Join(names, ", ") + " FROM " + backquoted(historyName)
 }
 
-// historyRowsIn is historyRows for some partitions of the history table.
-func historyRowsIn(h *meta.History, parts []*meta.Partition) string {
-	names := make([]string, len(parts))
-	for i, p := range parts {
-		names[i] = backquoted(p.Name)
-	}
-	return historyRows(h) + " PARTITION (" + strings.Join(names, ", ") + ")"
-}
-
 // withHistory is viewQuery for a materialized view that has a history.
 func (b *binder) withHistory(db string, v *meta.Table) *logical.Query {
 	h, env := v.History(), b.env.ofMaterialized(db, v)
@@ -66,7 +57,11 @@ func HistoryCopy(v, history *meta.Table, number int64, from []*meta.Partition, l
 	env, c, rows := (&Env{FeatureLevel: level}).ofMaterialized("db", v), historyCatalog{new(*v.Base), history}, v.History().Partial
 	c.base.WithHistory, env.Catalog = meta.HistoryRead{HistoryID: history.ID, Only: from[0].ID}, c
 	if len(from) > 1 {
-		rows = historyRowsIn(v.History(), from)
+		names := make([]string, len(from))
+		for i, p := range from {
+			names[i] = p.Name
+		}
+		rows = historyRows(v.History()) + " PARTITION (" + nameList("", names) + ")"
 	}
 	return Select(fmt.Sprintf("SELECT %d, partials.* FROM (%s) AS partials", number, rows), env)
 }

@@ -18,17 +18,13 @@ func (b *binder) binary(e *syntax.Binary, sc *scope) function.Value {
 		return b.search(e, sc)
 	}
 	if function.Compares(e.Op) {
-		return b.comparison(e, sc)
+		if e.Quantifier != "" {
+			return b.quantified(e, sc)
+		}
+		return b.compareOperands(b.operand(e.Left, sc), e.Op, b.operand(e.Right, sc))
 	}
 	l, r := b.expr(e.Left, sc), b.expr(e.Right, sc)
 	return must(b.rules.Binary(l, e.Op, r))
-}
-
-func (b *binder) comparison(e *syntax.Binary, sc *scope) function.Value {
-	if e.Quantifier != "" {
-		return b.quantified(e, sc)
-	}
-	return b.compareOperands(b.operand(e.Left, sc), e.Op, b.operand(e.Right, sc))
 }
 
 func (b *binder) in(e *syntax.Binary, sc *scope) function.Value {

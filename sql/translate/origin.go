@@ -112,7 +112,7 @@ func (b *binder) scalarOrigin(e *syntax.Subquery, q *logical.Query, sc *scope) *
 		if x.Type.IsInstant() {
 			return x
 		}
-		return must(rules.Cast(x, value.Type{Kind: value.DateTime, Precision: value.WithLocalZone, Scale: value.MaxDateTimeScale}))
+		return must(rules.Cast(x, function.AnInstant))
 	})
 }
 

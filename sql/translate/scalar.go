@@ -53,7 +53,7 @@ type ScalarOptions struct {
 func NewScalar(text string, inputs []Input, o ScalarOptions, env *Env) (_ *Scalar, err error) {
 	defer catch(&err)
 	e := must(syntax.ParseExpr(text, false))
-	check(checkOneRow(e))
+	checkOneRow(e)
 	b := newBinder(env, e)
 	b.unknown, b.rules.OneRow = o.Unknown, true
 	sc := newScope(nil)
@@ -113,19 +113,17 @@ func (b *binder) scalarAs(e syntax.Expr, sc *scope, want value.Type) (*expr.Node
 }
 
 // checkOneRow refuses what needs more than one row.
-func checkOneRow(e syntax.Expr) (err error) {
+func checkOneRow(e syntax.Expr) {
 	syntax.Walk(e, func(n syntax.Node) bool {
 		_, subquery := n.(*syntax.Subquery)
 		switch f, call := n.(*syntax.Call); {
-		case err != nil:
 		case subquery:
-			err = function.Unsupported("a subquery in an expression of a load")
+			check(function.Unsupported("a subquery in an expression of a load"))
 		case call && f.Over != nil:
-			err = doriserr.New(doriserr.Analysis, "window function %s is not allowed in an expression over one row", callName(f))
+			panic(refusal(doriserr.Analysis, "window function %s is not allowed in an expression over one row", callName(f)))
 		case aggregating(n):
-			err = doriserr.New(doriserr.Analysis, "aggregate function %s is not allowed in an expression over one row", f.Name)
+			panic(refusal(doriserr.Analysis, "aggregate function %s is not allowed in an expression over one row", f.Name))
 		}
-		return err == nil
+		return true
 	})
-	return err
 }
