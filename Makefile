@@ -250,7 +250,7 @@ bench: build
 ## bench-peers: ours beside pinned peers, as Markdown. DURATION=10s is that of each measurement, and ONLY='^inserts|MySQL'
 ## chooses some of those that ARGS=-list names. ONLY=^dashboards ARGS='-hosts 400 -hours 2' runs the dashboard queries on a small table,
 ## and ONLY=^logs ARGS='-lines 100000' the searches in logs.
-## Needs micromamba, Maven, Java, Python, and Debian's mariadb-server, galera-4, rocksdb-tools and influxdb.
+## Needs micromamba, Maven, Java, Python, and Debian's mariadb-server, galera-4 and influxdb.
 bench-peers: build
 	@go run ./bench/peers -duration $(or $(DURATION),30s) -only '$(ONLY)' $(ARGS)
 

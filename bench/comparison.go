@@ -82,19 +82,11 @@ func (c *Comparison) Run(ctx context.Context, ours func(context.Context) (*Serve
 type Contender struct {
 	Name  string
 	Start func(context.Context) (*Server, error)
-	// measure stands in for Start if there is no server.
-	measure func(context.Context, Ingest, Options, *Result) error
 }
 
 // Contender is the peer with this program. It gets its share of sets.
 func (p *Peer) Contender(program string, sets []string) Contender {
-	c := Contender{Name: p.title, Start: func(ctx context.Context) (*Server, error) { return p.Start(ctx, program, sets) }}
-	if p.measure != nil {
-		c.measure = func(ctx context.Context, c Ingest, o Options, r *Result) error {
-			return p.measure(ctx, program, c, o, r)
-		}
-	}
-	return c
+	return Contender{Name: p.title, Start: func(ctx context.Context) (*Server, error) { return p.Start(ctx, program, sets) }}
 }
 
 // Measure runs one case, and begins each line of progress with step. After an error the result has Failed.
@@ -103,11 +95,7 @@ func (c Contender) Measure(ctx context.Context, step string, h Headline, o Optio
 	r.Test, r.Variant = h.names()
 	s := &session{Options: o, heading: step + " " + r.name()}
 	s.say("starting")
-	if c.measure != nil {
-		err = c.measure(ctx, h.Ingest, o, r)
-	} else {
-		err = s.runAlone(ctx, c.Start, h, r)
-	}
+	err = s.runAlone(ctx, c.Start, h, r)
 	if err != nil {
 		r.Errors.add("the measurement failed", 1)
 		err = fmt.Errorf("%s: %w", r.name(), err)

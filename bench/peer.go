@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"os/user"
@@ -31,13 +30,12 @@ type Peer struct {
 	syncs bool
 	// note says what makes its figures hard to compare.
 	note string
-	// start runs the program as a server on loopback. A peer without a server has measure instead.
-	start   func(ctx context.Context, s *Server, program string, sets []string) error
-	measure func(ctx context.Context, program string, c Ingest, o Options, r *Result) error
+	// start runs the program as a server on loopback.
+	start func(ctx context.Context, s *Server, program string, sets []string) error
 }
 
 // Peers are all that are known.
-var Peers = []*Peer{MariaDB, postgreSQL, rocksDB, clickHouse, victoriaLogs, influxDB, Floor}
+var Peers = []*Peer{MariaDB, postgreSQL, clickHouse, victoriaLogs, influxDB}
 
 // Find returns the path of the peer's program. given, unless it is empty, is where the user says it is.
 func (p *Peer) Find(given string) (string, error) {
@@ -47,9 +45,6 @@ func (p *Peer) Find(given string) (string, error) {
 			return "", err
 		}
 		return filepath.Abs(path)
-	}
-	if p.program == "" {
-		return os.Executable()
 	}
 	candidates := []string{p.program}
 	for _, pattern := range p.places {
@@ -139,14 +134,6 @@ func (s *Server) Serve(ctx context.Context, end syscall.Signal, ready func(conte
 		}
 	}
 	return ctx.Err()
-}
-
-func listen(ctx context.Context) (_ net.Listener, port string, _ error) {
-	l, err := new(net.ListenConfig).Listen(ctx, "tcp", loopback("0"))
-	if err != nil {
-		return nil, "", err
-	}
-	return l, strconv.Itoa(int(l.Addr().(*net.TCPAddr).AddrPort().Port())), nil
 }
 
 // FreePort is for servers that cannot choose one and report it. If there is none, the next process fails to start.

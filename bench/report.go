@@ -119,8 +119,6 @@ func (r *Result) verdict() string {
 		return "WRONG ROWS"
 	case len(r.Errors) > 0:
 		return fmt.Sprint("ERRORS: ", r.Errors.total())
-	case r.unchecked:
-		return "not counted"
 	case r.Retries > 0:
 		return fmt.Sprint("ok, retries: ", r.Retries)
 	}

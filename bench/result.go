@@ -71,8 +71,6 @@ type Result struct {
 	counted int64
 	// spells are the parts of a soak.
 	spells []spell
-	// unchecked says that there was no table to check.
-	unchecked bool
 }
 
 func (r *Result) name() string { return r.Server + ", " + r.Test + ", " + r.Variant }

@@ -19,7 +19,7 @@ small=(--idle-wait 0 --key put.rowNumber=3000 --key get.testTime=100 --key holoC
 bench kv "${small[@]}" bench/testdata/kv.conf PREPARE_GET_DATA GET INSERT
 bench kv "${small[@]}" --columns 20
 bench oltp "${brief[@]}" --tables 2 --table-size 5000 --connections 8 --sysbench
-bench peers "${brief[@]}" --peer floor --case insert-1,load-1,load-1mb --keys random
+bench peers "${brief[@]}" --peer none --case insert-1,load-1,load-1mb --keys random
 bench peers "${brief[@]}" --case insert-100,load-10kb,read,lines-1-fewer
 bench peers "${brief[@]}" --case sync-1,unique-100 --peer none --soak --frontends 3 --backends 1
 bench insert --warmup 0 --duration 600ms --watch 250ms --rows 100 --connections 4 --mode async --interval-ms 20

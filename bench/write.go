@@ -83,13 +83,8 @@ func (w *writer) connect(ctx context.Context, s *session, l *loop, n int) error 
 			}), nil
 		}
 		st, err := prepare(c, head+w.table.placeholders(w.batch)+tail, bytes.Repeat(w.table.paramTypes(), w.batch))
-		return w.executes(st), err
+		return w.script(func(buf []byte, rows int) []byte { return seal(w.appendRows(st.execute(buf), rows)) }), err
 	})
-}
-
-// executes is the script of a prepared INSERT.
-func (w *writer) executes(st *statement) script {
-	return w.script(func(buf []byte, rows int) []byte { return seal(w.appendRows(st.execute(buf), rows)) })
 }
 
 // insert returns what stands before and after the rows of an INSERT.
@@ -115,11 +110,6 @@ func (w *writer) connectHTTP(ctx context.Context, s *session, l *loop, n int) er
 	if err != nil {
 		return err
 	}
-	return w.post(ctx, host, w.loadHead(host, path, login), l, n, loadReply)
-}
-
-// loadHead is the start of a Stream Load.
-func (w *writer) loadHead(host, path, login string) string {
 	head := fmt.Sprintf("PUT %s HTTP/1.1\r\nHost: %s\r\nAuthorization: Basic %s\r\ngroup_commit: %s_mode\r\n", path, host, login, w.mode)
 	if w.format == JSON {
 		head += "format: json\r\nread_json_by_line: true\r\n"
@@ -129,7 +119,7 @@ func (w *writer) loadHead(host, path, login string) string {
 	if w.partial {
 		head += "partial_columns: true\r\ncolumns: " + w.table.names(w.table.Columns()) + "\r\n"
 	}
-	return head
+	return w.post(ctx, host, head, l, n, loadReply)
 }
 
 // post adds n connections that send the rows as bodies. head has the first line and some headers.

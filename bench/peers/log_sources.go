@@ -6,14 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
-
-	"dorisgo/bench"
 )
 
 // logSource is a server in which logs are searched.
@@ -141,7 +140,12 @@ func inUTC(v string) string {
 }
 
 // dirBytes adds up the files in a folder of the server's directory.
-func (c *connection) dirBytes(folder string) (int, error) {
-	size, err := bench.DirBytes(filepath.Join(c.server.Dir(), folder), "")
-	return int(size), err
+func (c *connection) dirBytes(folder string) (size int, err error) {
+	err = filepath.Walk(filepath.Join(c.server.Dir(), folder), func(_ string, info fs.FileInfo, err error) error {
+		if err == nil && !info.IsDir() {
+			size += int(info.Size())
+		}
+		return err
+	})
+	return size, err
 }

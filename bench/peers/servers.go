@@ -62,11 +62,6 @@ var (
 	questDBPlain = &server{name: "QuestDB %s", class: neither, warmup: jit, install: added(startQuestDB("nosync"), "maven", questDBJar)}
 	victoriaLogs = &server{name: "VictoriaLogs 1.52", class: neither, install: known("victorialogs", "victoria-logs", "go", victoriaLogsPackage)}
 	influxDB     = &server{name: "InfluxDB %s", class: visible, install: system("influxdb", "influxdb")}
-	rocksDB      = &server{name: "RocksDB %s", class: visible, install: system("rocksdb", "rocksdb-tools")}
-	floor        = &server{name: "floor", class: durable, install: func(context.Context) (bench.Contender, error) {
-		program, err := bench.Floor.Find(*binaryPath)
-		return bench.Floor.Contender(program, nil), err
-	}}
 )
 
 const (

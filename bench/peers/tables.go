@@ -31,8 +31,8 @@ var tables = []table{
 		{headline: "insert-1", title: "1 row, 32 connections"},
 		{headline: "insert-100", title: "100 rows, 32 connections"},
 	}},
-	{"bounds", "rows/s", []*server{pipelined, clusterSync, clusterOff, galera, rocksDB, floor}, []column{
-		{headline: "insert-1-alone", title: "1 row, 1 connection", without: []*server{rocksDB}},
+	{"bounds", "rows/s", []*server{pipelined, clusterSync, clusterOff, galera}, []column{
+		{headline: "insert-1-alone", title: "1 row, 1 connection"},
 		{headline: "insert-1", title: "1 row, 32 connections", without: []*server{pipelined}},
 		{headline: "insert-100", title: "100 rows, 32 connections", without: []*server{pipelined}},
 	}},
@@ -45,7 +45,7 @@ var tables = []table{
 	{"functions", "rows/s", []*server{off, mariaDB, mySQL}, []column{
 		{headline: "function-100", title: "100 rows that each call a function, 32 connections"},
 	}},
-	{"loads", "rows/s", []*server{async, sync, questDBSync, questDBPlain, victoriaLogs, floor}, []column{
+	{"loads", "rows/s", []*server{async, sync, questDBSync, questDBPlain, victoriaLogs}, []column{
 		{headline: "load-1", title: "1 row", without: []*server{sync, questDBSync, questDBPlain}},
 		{headline: "load-10kb", title: "10 kB", without: []*server{sync, questDBSync, questDBPlain}},
 		{headline: "load-1mb", title: "1 MB"},

@@ -21,7 +21,7 @@ import (
 // benchCommand is `dorisgo bench`.
 func benchCommand() *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Repeat published benchmarks"}
-	c.AddCommand(benchPeersCommand(), benchFloorCommand(), benchStreamLoadCommand(), benchInsertCommand(), benchKVCommand(), benchOLTPCommand(), benchVisibleCommand(), benchReadOwnWritesCommand(), benchRowsCommand())
+	c.AddCommand(benchPeersCommand(), benchStreamLoadCommand(), benchInsertCommand(), benchKVCommand(), benchOLTPCommand(), benchVisibleCommand(), benchReadOwnWritesCommand(), benchRowsCommand())
 	return c
 }
 

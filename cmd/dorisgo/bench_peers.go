@@ -46,9 +46,8 @@ func benchPeersCommand() *cobra.Command {
 		Long: `Measure dorisgo beside the other installed servers, and print a Markdown table.
 
 Each measurement starts a new server in a temporary directory, on 127.0.0.1, sends it the
-same rows from the same client, counts them and removes the server. The floor is a Go
-server that only appends each request to a shared log and syncs it. A peer whose program
-is not found (mariadbd, postgres, db_bench, clickhouse-server, victoria-logs, influxd) is skipped.`,
+same rows from the same client, counts them and removes the server. A peer whose program
+is not found (mariadbd, postgres, clickhouse-server, victoria-logs, influxd) is skipped.`,
 		Example: `  dorisgo bench peers
   dorisgo bench peers --case load-1mb --peer victorialogs --program victorialogs=./victoria-logs
   dorisgo bench peers --case insert-100 --peer none --keys random --duration 30m --watch 1m
@@ -110,17 +109,4 @@ func (f *peersFlags) plan() (*bench.Comparison, []bench.Headline, error) {
 		}
 	}
 	return comparison, cases, err
-}
-
-// benchFloorCommand is the process that `bench peers` starts as the floor.
-func benchFloorCommand() *cobra.Command {
-	return &cobra.Command{
-		Use: "floor DIR", Short: "Answer each request once it is synced to a log in DIR", Args: cobra.ExactArgs(1), Hidden: true,
-		Example: "  dorisgo bench floor /tmp/floor",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return bench.ServeFloor(cmd.Context(), args[0], func(mysql, http string) {
-				fmt.Fprintf(cmd.OutOrStdout(), "ready mysql=%s http=%s\n", mysql, http)
-			})
-		},
-	}
 }

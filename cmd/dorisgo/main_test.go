@@ -40,7 +40,7 @@ func TestUsage(t *testing.T) {
 		"bench visible --pace x":              "choose from idle",
 		"bench insert --interval-ms 0":        "give auto",
 		"bench peers --peer oracle":           "choose from mariadb",
-		"bench peers --program rocksdb=/none": "--program rocksdb",
+		"bench peers --program mariadb=/none": "--program mariadb",
 		"bench insert --keys falling":         "choose from rising, random",
 		"bench insert --set mariadb:a=b":      "needs --compare-mariadb",
 		"bench peers --frontends 3":           "needs --backends",
