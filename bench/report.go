@@ -125,15 +125,13 @@ func (r *Result) verdict() string {
 	return "ok"
 }
 
-// Save writes result.csv, with every round, and result.svg into a directory.
+// Save writes result.csv, with every round, into a directory.
 func (rep *Report) Save(dir string) error {
 	var b bytes.Buffer
 	if err := csv.NewWriter(&b).WriteAll(rep.records()); err != nil {
 		return err
 	}
-	return errors.Join(
-		os.WriteFile(filepath.Join(dir, "result.csv"), b.Bytes(), 0o644),
-		os.WriteFile(filepath.Join(dir, "result.svg"), rep.chart(), 0o644))
+	return os.WriteFile(filepath.Join(dir, "result.csv"), b.Bytes(), 0o644)
 }
 
 func (rep *Report) records() [][]string {

@@ -2,7 +2,6 @@ package bench
 
 import (
 	"bytes"
-	"encoding/xml"
 	"errors"
 	"os"
 	"path/filepath"
@@ -22,13 +21,11 @@ func TestReport(t *testing.T) {
 	}
 	var text bytes.Buffer
 	dir := t.TempDir()
-	wantError(t, errors.Join(rep.WriteText(&text), rep.Save(dir), xml.Unmarshal(rep.chart(), new(struct{}))), "")
+	wantError(t, errors.Join(rep.WriteText(&text), rep.Save(dir)), "")
 	golden(t, "result.txt", text.Bytes())
-	for _, name := range []string{"result.csv", "result.svg"} {
-		b, err := os.ReadFile(filepath.Join(dir, name))
-		wantError(t, err, "")
-		golden(t, name, b)
-	}
+	b, err := os.ReadFile(filepath.Join(dir, "result.csv"))
+	wantError(t, err, "")
+	golden(t, "result.csv", b)
 }
 
 func TestParseSysbench(t *testing.T) {

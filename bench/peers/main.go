@@ -28,7 +28,7 @@ var (
 	duration   = flag.Duration("duration", 30*time.Second, "how long each measurement sends requests")
 	only       = flag.String("only", "", "regular expression for the measurements to make")
 	list       = flag.Bool("list", false, "print the names of those measurements, and make none")
-	resultDir  = flag.String("result-dir", "bin/peers", "where to write result.csv and result.svg")
+	resultDir  = flag.String("result-dir", "bin/peers", "where to write result.csv")
 	hosts      = flag.Int("hosts", 4000, "how many hosts report to the table of the dashboards")
 	hours      = flag.Int("hours", 12, "how many hours of their reports it has")
 	logLines   = flag.Int("lines", 3_000_000, "how many lines of logs are searched")
