@@ -53,9 +53,6 @@ func (c Ingest) names() (test, variant string) {
 	if c.Unique {
 		test += ", unique"
 	}
-	if c.RandomKeys {
-		test += ", random keys"
-	}
 	if c.Tokens {
 		test += ", tokens"
 	}

@@ -15,7 +15,7 @@ import (
 
 // Login is a MySQL endpoint and who logs in there.
 type Login struct {
-	// Addr is host:port, or the path of a Unix socket.
+	// Addr is host:port.
 	Addr           string
 	User, Password string
 }
@@ -59,11 +59,7 @@ const setupTimeout = 60 * time.Second
 
 // Dial connects and logs in with the native password.
 func Dial(ctx context.Context, l Login) (*Conn, error) {
-	network := "tcp"
-	if strings.Contains(l.Addr, "/") {
-		network = "unix"
-	}
-	nc, err := (&net.Dialer{Timeout: setupTimeout}).DialContext(ctx, network, l.Addr)
+	nc, err := (&net.Dialer{Timeout: setupTimeout}).DialContext(ctx, "tcp", l.Addr)
 	if err != nil {
 		return nil, err
 	}
