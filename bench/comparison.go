@@ -16,20 +16,16 @@ type Comparison struct {
 	// Skipped names the peers that are not installed.
 	Skipped []string `json:"skipped,omitempty"`
 
-	peers []installed
-}
-
-type installed struct {
-	*Peer
-	path string
+	peers []Contender
 }
 
 // Add has a peer take part, or notes that it is missing. path is as for Find; if it is wrong, that is an error.
-func (c *Comparison) Add(p *Peer, path string) error {
+// The peer gets its share of sets.
+func (c *Comparison) Add(p *Peer, path string, sets []string) error {
 	found, err := p.Find(path)
 	switch {
 	case err == nil:
-		c.peers = append(c.peers, installed{p, found})
+		c.peers = append(c.peers, p.Contender(found, sets))
 	case path == "":
 		c.Skipped = append(c.Skipped, fmt.Sprintf("%s (%v)", p.title, err))
 		return nil
@@ -37,39 +33,28 @@ func (c *Comparison) Add(p *Peer, path string) error {
 	return err
 }
 
-// trial is one measurement: of a peer, or without one of dorisgo.
-type trial struct {
-	Headline
-	peer  installed
-	round int
-}
-
-func (c *Comparison) trials(cases []Headline, rounds int) (trials []trial) {
-	servers := append([]installed{{}}, c.peers...)
-	for round := range rounds {
+// Run measures each case on ours and on the peers that do such work. A measurement that fails has its row and its
+// error, and the others still run.
+func (c *Comparison) Run(ctx context.Context, ours Contender, cases []Headline, o Options) (failures error) {
+	type trial struct {
+		who   Contender
+		what  Headline
+		round int
+	}
+	var trials []trial
+	servers := append([]Contender{ours}, c.peers...)
+	for round := range o.Rounds {
 		for _, h := range cases {
-			for _, p := range servers {
-				if p.Peer == nil || p.does&h.work != 0 {
-					trials = append(trials, trial{h, p, round + 1})
+			for _, who := range servers {
+				if who.peer == nil || who.peer.does&h.work != 0 {
+					trials = append(trials, trial{who, h, round + 1})
 				}
 			}
 		}
 		slices.Reverse(servers) // nobody is always first
 	}
-	return trials
-}
-
-// Run measures each case on the dorisgo that ours starts and on the peers that do such work, which get
-// their share of sets. A measurement that fails has its row and its error, and the others still run.
-func (c *Comparison) Run(ctx context.Context, ours func(context.Context) (*Server, error), cases []Headline, sets []string, o Options) error {
-	var failures error
-	trials := c.trials(cases, o.Rounds)
 	for i, t := range trials {
-		who := Contender{Name: "dorisgo", Start: ours}
-		if t.peer.Peer != nil {
-			who = t.peer.Contender(t.peer.path, sets)
-		}
-		r, err := who.Measure(ctx, fmt.Sprintf("[%d/%d]", i+1, len(trials)), t.Headline, o)
+		r, err := t.who.Measure(ctx, fmt.Sprintf("[%d/%d]", i+1, len(trials)), t.what, o)
 		if ctx.Err() != nil {
 			return errors.Join(failures, ctx.Err())
 		}
@@ -82,20 +67,21 @@ func (c *Comparison) Run(ctx context.Context, ours func(context.Context) (*Serve
 type Contender struct {
 	Name  string
 	Start func(context.Context) (*Server, error)
-}
-
-// Contender is the peer with this program. It gets its share of sets.
-func (p *Peer) Contender(program string, sets []string) Contender {
-	return Contender{Name: p.title, Start: func(ctx context.Context) (*Server, error) { return p.Start(ctx, program, sets) }}
+	// peer is nil unless it is one of Peers.
+	peer *Peer
 }
 
 // Measure runs one case, and begins each line of progress with step. After an error the result has Failed.
-func (c Contender) Measure(ctx context.Context, step string, h Headline, o Options) (r *Result, err error) {
-	r = &Result{Server: c.Name, Round: 1}
+func (c Contender) Measure(ctx context.Context, step string, h Headline, o Options) (*Result, error) {
+	r := &Result{Server: c.Name, Round: 1}
 	r.Test, r.Variant = h.names()
-	s := &session{Options: o, heading: step + " " + r.name()}
+	s := &session{Options: o, heading: step + " " + r.name(), alone: true}
 	s.say("starting")
-	err = s.runAlone(ctx, c.Start, h, r)
+	server, err := c.Start(ctx)
+	if err == nil {
+		s.Target, s.servers = server.Target, server.PIDs
+		err = errors.Join(s.run(ctx, h, r), server.Stop())
+	}
 	if err != nil {
 		r.Errors.add("the measurement failed", 1)
 		err = fmt.Errorf("%s: %w", r.name(), err)
@@ -104,16 +90,6 @@ func (c Contender) Measure(ctx context.Context, step string, h Headline, o Optio
 		o.Progress(fmt.Sprintf("%s: %s/s", s.heading, commas(r.Rate)), true)
 	}
 	return r, err
-}
-
-// runAlone measures a server that lives for nothing else.
-func (s *session) runAlone(ctx context.Context, start func(context.Context) (*Server, error), c Case, r *Result) error {
-	server, err := start(ctx)
-	if err != nil {
-		return err
-	}
-	s.Target, s.servers, s.alone = server.Target, server.Target.PIDs, true
-	return errors.Join(s.run(ctx, c, r), server.Stop())
 }
 
 // release is the number with which a server's version begins.
@@ -133,9 +109,9 @@ func (c *Comparison) WriteText(w io.Writer) error {
 	versions := map[string]string{}
 	for _, r := range c.Medians() {
 		title, ratio, syncs := "", "", "yes"
-		if i := slices.IndexFunc(c.peers, func(p installed) bool { return p.title == r.Server }); i < 0 {
+		if i := slices.IndexFunc(c.peers, func(p Contender) bool { return p.Name == r.Server }); i < 0 {
 			ours, title = r, r.Test+", "+r.Variant
-		} else if !c.peers[i].syncs {
+		} else if !c.peers[i].peer.syncs {
 			syncs = "no"
 		}
 		if r != ours && ours != nil && !ours.Failed() && !r.Failed() && r.VisibleRate > 0 {
@@ -148,8 +124,8 @@ func (c *Comparison) WriteText(w io.Writer) error {
 	}
 	b.WriteString("\nA ratio above 1 favours dorisgo. It compares the rates until the last row was visible. A server that syncs has a write on disk before it answers.\n\n")
 	for _, p := range c.peers {
-		if name, ran := versions[p.title]; ran {
-			fmt.Fprintf(&b, "- %s %s\n", name, p.note)
+		if name, ran := versions[p.Name]; ran {
+			fmt.Fprintf(&b, "- %s %s\n", name, p.peer.note)
 		}
 	}
 	for _, skipped := range c.Skipped {

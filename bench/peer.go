@@ -61,22 +61,12 @@ func (p *Peer) Find(given string) (string, error) {
 	return "", fmt.Errorf("%s is not in PATH", p.program)
 }
 
-// Start runs the peer in a temporary directory. It gets those of sets that are prefixed with its name.
-func (p *Peer) Start(ctx context.Context, program string, sets []string) (*Server, error) {
-	return StartPeer(program, p.title, func(s *Server) error { return p.start(ctx, s, program, of(p.Name+":", sets)) })
+// Contender is the peer with this program. It gets those of sets that are prefixed with its name.
+func (p *Peer) Contender(program string, sets []string) Contender {
+	return Contender{Name: p.title, peer: p, Start: func(ctx context.Context) (*Server, error) {
+		return StartServer(p.title, func(s *Server) error { return p.start(ctx, s, program, of(p.Name+":", sets)) })
+	}}
 }
-
-// StartPeer makes a temporary directory, in which start calls Serve. It then sets the target's
-// Login, or calls Speak.
-func StartPeer(program, name string, start func(*Server) error) (*Server, error) {
-	return startServer(program, name, func(s *Server) error {
-		s.Target = Target{Name: name}
-		return start(s)
-	})
-}
-
-// Dir is the server's directory, in which its programs run.
-func (s *Server) Dir() string { return s.dir }
 
 // DropRoot has the server's programs run as an account, or else as nobody, if this process is root's.
 func (s *Server) DropRoot(account string) error {
@@ -95,7 +85,7 @@ func (s *Server) DropRoot(account string) error {
 		return err
 	}
 	s.account = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uid, Gid: gid}}
-	return os.Chown(s.dir, int(uid), int(gid))
+	return os.Chown(s.Dir, int(uid), int(gid))
 }
 
 // Prepare runs a tool that makes the server's data directory. It lies beside the server's program, or in PATH.
@@ -106,7 +96,7 @@ func (s *Server) Prepare(ctx context.Context, program, tool string, args ...stri
 	ctx, cancel := context.WithTimeout(ctx, 2*startTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, tool, args...)
-	cmd.Dir, cmd.SysProcAttr, cmd.WaitDelay = s.dir, s.account, endTimeout
+	cmd.Dir, cmd.SysProcAttr, cmd.WaitDelay = s.Dir, s.account, endTimeout
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w: %s", tool, err, out[max(0, len(out)-2000):])
 	}
@@ -117,7 +107,7 @@ func (s *Server) Prepare(ctx context.Context, program, tool string, args ...stri
 func (s *Server) Serve(ctx context.Context, end syscall.Signal, ready func(context.Context) error, program string, args ...string) error {
 	name := filepath.Base(program)
 	cmd := exec.Command(program, args...) //nolint:noctx // stopped by Stop
-	cmd.Dir, cmd.SysProcAttr = s.dir, s.account
+	cmd.Dir, cmd.SysProcAttr = s.Dir, s.account
 	p, err := s.add(cmd, name, end)
 	if err != nil {
 		return err
@@ -161,17 +151,17 @@ var MariaDB = &Peer{
 			return err
 		}
 		// A MariaDB that starts removes the temporary tables in its tmpdir, even those of another.
-		data, temp := "--datadir="+filepath.Join(s.dir, "data"), "--tmpdir="+s.dir
+		data, temp := "--datadir="+filepath.Join(s.Dir, "data"), "--tmpdir="+s.Dir
 		if err := s.Prepare(ctx, program, "mariadb-install-db", "--no-defaults", data, temp, "--auth-root-authentication-method=normal", "--skip-test-db"); err != nil {
 			return err
 		}
 		port := s.FreePort(ctx)
-		args := append([]string{"--no-defaults", data, temp, "--socket=" + filepath.Join(s.dir, "s"), "--pid-file=" + filepath.Join(s.dir, "pid"), "--port=" + port}, MariaDBOptions...)
+		args := append([]string{"--no-defaults", data, temp, "--socket=" + filepath.Join(s.Dir, "s"), "--pid-file=" + filepath.Join(s.Dir, "pid"), "--port=" + port}, MariaDBOptions...)
 		for _, set := range sets {
 			args = append(args, "--"+set)
 		}
-		s.Target.Login = Login{Addr: loopback(port), User: "root"}
-		return s.Serve(ctx, syscall.SIGTERM, s.Target.Login.Try, program, args...)
+		s.Login = Login{Addr: loopback(port), User: "root"}
+		return s.Serve(ctx, syscall.SIGTERM, s.Login.Try, program, args...)
 	},
 }
 

@@ -28,12 +28,12 @@ var clickHouse = &Peer{
 	note: "takes the rows into a Buffer table, which a MergeTree gets once a second.",
 	start: func(ctx context.Context, s *Server, program string, _ []string) error {
 		port := s.FreePort(ctx)
-		config := filepath.Join(s.dir, "config.xml")
+		config := filepath.Join(s.Dir, "config.xml")
 		if err := os.WriteFile(config, fmt.Appendf(nil, clickHouseConfig, port), 0o600); err != nil {
 			return err
 		}
 		d := clickHouseDriver{addr: loopback(port)}
-		s.Target.driver = d
+		s.driver = d
 		return s.Serve(ctx, syscall.SIGTERM, answers(d), program, "--config-file="+config)
 	},
 }
@@ -81,9 +81,9 @@ var victoriaLogs = &Peer{
 	start: func(ctx context.Context, s *Server, program string, _ []string) error {
 		port := s.FreePort(ctx)
 		d := victoriaLogsDriver{addr: loopback(port)}
-		s.Target.driver, s.Target.HTTP = d, d.addr
+		s.driver, s.HTTP = d, d.addr
 		return s.Serve(ctx, syscall.SIGTERM, answers(d), program,
-			"-storageDataPath="+filepath.Join(s.dir, "data"), "-httpListenAddr="+d.addr, "-retentionPeriod=100y", "-loggerLevel=WARN")
+			"-storageDataPath="+filepath.Join(s.Dir, "data"), "-httpListenAddr="+d.addr, "-retentionPeriod=100y", "-loggerLevel=WARN")
 	},
 }
 

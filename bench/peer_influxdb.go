@@ -23,11 +23,11 @@ var influxDB = &Peer{
 	Name: "influxdb", title: "InfluxDB", program: "influxd", does: lineWrites, syncs: true,
 	note: "has its default settings, without a log of requests.",
 	start: func(ctx context.Context, s *Server, program string, _ []string) error {
-		d, config := influxDBDriver{addr: loopback(s.FreePort(ctx))}, filepath.Join(s.dir, "influxdb.conf")
+		d, config := influxDBDriver{addr: loopback(s.FreePort(ctx))}, filepath.Join(s.Dir, "influxdb.conf")
 		if err := os.WriteFile(config, fmt.Appendf(nil, influxDBConfig, loopback(s.FreePort(ctx)), d.addr), 0o600); err != nil {
 			return err
 		}
-		s.Target.driver = d
+		s.driver = d
 		ready := func(ctx context.Context) error {
 			_, err := Fetch(ctx, d.addr, "/query?q=CREATE+DATABASE+bench", "-") // the body makes it a POST
 			return err

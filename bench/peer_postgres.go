@@ -22,13 +22,13 @@ var postgreSQL = &Peer{
 		if err := s.DropRoot("postgres"); err != nil {
 			return err
 		}
-		data := filepath.Join(s.dir, "data")
+		data := filepath.Join(s.Dir, "data")
 		if err := s.Prepare(ctx, program, "initdb", "--no-sync", "--auth=trust", "--username=postgres", "--no-locale", "--encoding=UTF8", data); err != nil {
 			return err
 		}
 		port := s.FreePort(ctx)
 		d := postgresDriver{addr: loopback(port)}
-		s.Target.driver = d
+		s.driver = d
 		// SIGQUIT spares it a checkpoint of data that is about to be removed.
 		return s.Serve(ctx, syscall.SIGQUIT, answers(d), program, "-D", data, "-h", "127.0.0.1", "-p", port, "-k", "",
 			"--fsync=on", "--synchronous_commit=on", "--shared_buffers=1GB", "--max_wal_size=4GB", "--max_connections=400", "--jit=off")

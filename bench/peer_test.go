@@ -50,12 +50,10 @@ func TestComparison(t *testing.T) {
 		return nil
 	}
 	var c Comparison
-	wantError(t, c.Add(missing, "/no/such/file"), "no such file")
-	wantError(t, errors.Join(c.Add(missing, ""), c.Add(broken, script), c.Add(steady, script)), "")
-	ours := func(context.Context) (*Server, error) {
-		return startServer("", "fake", func(s *Server) error { s.Target = (&fake{}).target(t); return nil })
-	}
-	wantError(t, c.Run(t.Context(), ours, []Headline{Headlines()[0], Headlines()[2]}, nil, once), "no luck")
+	wantError(t, c.Add(missing, "/no/such/file", nil), "no such file")
+	wantError(t, errors.Join(c.Add(missing, "", nil), c.Add(broken, script, nil), c.Add(steady, script, nil)), "")
+	ours := Contender{Name: "dorisgo", Start: steady.Contender("", nil).Start}
+	wantError(t, c.Run(t.Context(), ours, []Headline{Headlines()[0], Headlines()[2]}, once), "no luck")
 	wantError(t, c.Err(), "Broken")
 	for _, r := range c.Results {
 		if r.Server == "dorisgo" {

@@ -19,7 +19,7 @@ type Protocol interface {
 
 // Speak has measurements reach the server at addr by p, with rows in format f.
 func (s *Server) Speak(addr string, p Protocol, f Format) {
-	s.Target.driver = protocolDriver{p: p, addr: addr, format: f}
+	s.driver = protocolDriver{p: p, addr: addr, format: f}
 }
 
 type protocolDriver struct {

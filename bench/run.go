@@ -31,8 +31,8 @@ type Target struct {
 	driver driver
 	// Frontend is host:port for direct writes, if it was started here.
 	Frontend string
-	// dir has its data, if it was started here.
-	dir string
+	// Dir has its data, if it was started here. A peer's programs run in it.
+	Dir string
 }
 
 // Case is one measurement.
@@ -241,7 +241,7 @@ func (s *session) measure(ctx context.Context, l *loop, r *Result, warmup, d tim
 	m := s.startMeter(ctx)
 	defer m.end()
 	if s.WatchEvery > 0 {
-		w := &watcher{every: s.WatchEvery, gauges: m.latest, dir: s.dir, say: func(line string) { s.Watch(s.heading + ": " + line) }}
+		w := &watcher{every: s.WatchEvery, gauges: m.latest, dir: s.Dir, say: func(line string) { s.Watch(s.heading + ": " + line) }}
 		if l.watcher = w.look; s.Soak && l.query != "" {
 			stop := s.readBeside(ctx, nil, l.query, soakPeriod, w.noteRead)
 			defer func() { r.spells, err = w.spells, errors.Join(err, stop()) }()

@@ -20,9 +20,8 @@ import (
 // Server is a dorisgo or a peer, of one or more processes, that a measurement started
 // itself, on loopback, with data in a directory of its own.
 type Server struct {
-	Target Target
-	dir    string
-	procs  []*process
+	Target
+	procs []*process
 	// account, if set, is whom a peer runs as.
 	account *syscall.SysProcAttr
 	// noPort is the first error of FreePort.
@@ -34,67 +33,73 @@ const (
 	endTimeout   = 45 * time.Second
 )
 
-// StartOurs starts a cluster, or without backends a standalone.
+// StartServer makes a temporary directory, in which start runs the server's programs. For a peer it calls Serve, and
+// sets Login or calls Speak.
+func StartServer(name string, start func(*Server) error) (*Server, error) {
+	dir, err := os.MkdirTemp("", "dorisgo-bench-")
+	if err != nil {
+		return nil, err
+	}
+	s := &Server{Target: Target{Name: name, Dir: dir}}
+	if err := start(s); err != nil {
+		return nil, errors.Join(fmt.Errorf("cannot start %s: %w", name, err), s.Stop())
+	}
+	for _, p := range s.procs {
+		s.PIDs = append(s.PIDs, p.Cmd.Process.Pid)
+	}
+	return s, nil
+}
+
+// StartOurs starts a cluster, or without backends a standalone. Keys of sets go to the role that they are prefixed
+// with: fe:key=value, be:key=value.
 func StartOurs(ctx context.Context, binary string, frontends, backends int, sets []string) (*Server, error) {
 	// A temporary directory needs no reserve.
 	sets = append([]string{"be:storage_ballast_bytes=-1"}, sets...)
-	if backends > 0 {
-		return StartCluster(ctx, binary, frontends, backends, sets)
-	}
-	return StartStandalone(ctx, binary, sets)
-}
-
-// StartStandalone starts FE and BE in one process. sets are those of StartCluster.
-func StartStandalone(ctx context.Context, binary string, sets []string) (*Server, error) {
-	return startServer(binary, "standalone", func(s *Server) error {
-		p, err := s.start(ctx, binary, "standalone", append([]string{
-			"standalone", "--data-dir", filepath.Join(s.dir, "data"), "--mysql-port", "0", "--fe-http-port", "0", "--be-http-port", "0",
-		}, setFlags(append(of("fe:", sets), of("be:", sets)...))...))
-		if err != nil {
-			return err
+	return StartServer("dorisgo", func(s *Server) error {
+		s.Doris = true
+		s.Login.User = "root"
+		if backends > 0 {
+			return s.startCluster(ctx, binary, frontends, backends, sets)
 		}
-		s.Target.Login.Addr = loopback(p.Field("mysql"))
-		s.Target.HTTP, s.Target.Frontend = loopback(p.Field("be_http")), loopback(p.Field("fe_http"))
-		s.Target.Metrics = []string{s.Target.HTTP}
-		return nil
+		return s.startStandalone(ctx, binary, sets)
 	})
 }
 
-// StartCluster starts some FEs and BEs, each as a process. Clients go to the first FE, whether it leads
-// or not. Keys of sets go to the role that they are prefixed with: fe:key=value, be:key=value.
-func StartCluster(ctx context.Context, binary string, frontends, backends int, sets []string) (*Server, error) {
-	several := func(n int, role string) string {
-		if n == 1 {
-			return role
-		}
-		return fmt.Sprintf("%d %ss", n, role)
+func (s *Server) startStandalone(ctx context.Context, binary string, sets []string) error {
+	p, err := s.start(ctx, binary, "standalone", append(of("fe:", sets), of("be:", sets)...),
+		"standalone", "--data-dir", filepath.Join(s.Dir, "data"), "--mysql-port", "0", "--fe-http-port", "0", "--be-http-port", "0")
+	if err != nil {
+		return err
 	}
-	return startServer(binary, several(frontends, "FE")+" + "+several(backends, "BE"), func(s *Server) error {
-		common := []string{"listen_host=127.0.0.1", "advertise_host=127.0.0.1", "cluster_token=" + rand.Text()}
-		fe, err := s.startFrontends(ctx, binary, frontends, slices.Concat(common, of("fe:", sets)))
+	s.Login.Addr = loopback(p.Field("mysql"))
+	s.HTTP, s.Frontend = loopback(p.Field("be_http")), loopback(p.Field("fe_http"))
+	s.Metrics = []string{s.HTTP}
+	return nil
+}
+
+// startCluster starts some FEs and BEs, each as a process. Clients go to the first FE, whether it leads or not.
+func (s *Server) startCluster(ctx context.Context, binary string, frontends, backends int, sets []string) error {
+	common := []string{"listen_host=127.0.0.1", "advertise_host=127.0.0.1", "cluster_token=" + rand.Text()}
+	fe, err := s.startFrontends(ctx, binary, frontends, slices.Concat(common, of("fe:", sets)))
+	if err != nil {
+		return err
+	}
+	s.Login.Addr, s.Frontend = loopback(fe.Field("mysql")), loopback(fe.Field("http"))
+	for i := range backends {
+		own := []string{
+			"webserver_port=0", "be_port=0", "be_gossip_port=0",
+			fmt.Sprintf("heartbeat_service_port=%d", 9050+i), // no two BEs of a host have the same
+			"storage_root_path=" + filepath.Join(s.Dir, fmt.Sprint("storage", i+1)),
+			"frontends=" + loopback(fe.Field("rpc")), "gossip_seeds=" + loopback(fe.Field("gossip")),
+		}
+		be, err := s.start(ctx, binary, fmt.Sprint("be", i+1), slices.Concat(own, common, of("be:", sets)), "be", "start")
 		if err != nil {
 			return err
 		}
-		s.Target.Login.Addr, s.Target.Frontend = loopback(fe.Field("mysql")), loopback(fe.Field("http"))
-		for i := range backends {
-			// No two BEs of a host have the same heartbeat port.
-			node := "be"
-			if i > 0 {
-				node = fmt.Sprint("be", i+1)
-			}
-			be, err := s.start(ctx, binary, node, append([]string{"be", "start"}, setFlags(append(append([]string{
-				"webserver_port=0", "be_port=0", "be_gossip_port=0", fmt.Sprintf("heartbeat_service_port=%d", 9050+i),
-				"storage_root_path=" + filepath.Join(s.dir, fmt.Sprint("storage", i+1)),
-				"frontends=" + loopback(fe.Field("rpc")), "gossip_seeds=" + loopback(fe.Field("gossip")),
-			}, common...), of("be:", sets)...))...))
-			if err != nil {
-				return err
-			}
-			s.Target.HTTP = loopback(be.Field("http"))
-			s.Target.Metrics = append(s.Target.Metrics, s.Target.HTTP)
-		}
-		return nil
-	})
+		s.HTTP = loopback(be.Field("http"))
+		s.Metrics = append(s.Metrics, s.HTTP)
+	}
+	return nil
 }
 
 // startFrontends returns the first. Several must know each other's ports beforehand, and none is ready alone.
@@ -109,8 +114,8 @@ func (s *Server) startFrontends(ctx context.Context, binary string, n int, sets 
 	}
 	for i, port := range ports {
 		node := fmt.Sprint("fe", i+1)
-		own := []string{"query_port=0", "http_port=0", "rpc_port=" + port, "edit_log_port=0", "fe_gossip_port=0", "meta_dir=" + filepath.Join(s.dir, node)}
-		if _, err := s.run(binary, node, append([]string{"fe", "start"}, setFlags(append(own, sets...))...)); err != nil {
+		own := []string{"query_port=0", "http_port=0", "rpc_port=" + port, "edit_log_port=0", "fe_gossip_port=0", "meta_dir=" + filepath.Join(s.Dir, node)}
+		if _, err := s.run(binary, node, append(own, sets...), "fe", "start"); err != nil {
 			return nil, err
 		}
 	}
@@ -118,45 +123,21 @@ func (s *Server) startFrontends(ctx context.Context, binary string, n int, sets 
 		if err := fe.await(ctx); err != nil {
 			return nil, err
 		}
-		s.Target.Metrics = append(s.Target.Metrics, loopback(fe.Field("http")))
+		s.Metrics = append(s.Metrics, loopback(fe.Field("http")))
 	}
 	return s.procs[0], nil
-}
-
-func startServer(binary, name string, start func(*Server) error) (*Server, error) {
-	dir, err := os.MkdirTemp("", "dorisgo-bench-")
-	if err != nil {
-		return nil, err
-	}
-	s := &Server{dir: dir, Target: Target{Name: "dorisgo", Doris: true, Login: Login{User: "root"}}}
-	if err := start(s); err != nil {
-		return nil, errors.Join(fmt.Errorf("cannot start %s as %s: %w", binary, name, err), s.Stop())
-	}
-	s.Target.dir = dir
-	for _, p := range s.procs {
-		s.Target.PIDs = append(s.Target.PIDs, p.Cmd.Process.Pid)
-	}
-	return s, nil
 }
 
 // Stop ends the processes, the last started first, and removes the data.
 func (s *Server) Stop() error {
 	var errs []error
-	for i := len(s.procs) - 1; i >= 0; i-- {
-		errs = append(errs, s.procs[i].stop())
+	for _, p := range slices.Backward(s.procs) {
+		errs = append(errs, p.stop())
 	}
-	return errors.Join(append(errs, os.RemoveAll(s.dir))...)
+	return errors.Join(append(errs, os.RemoveAll(s.Dir))...)
 }
 
 func loopback(port string) string { return net.JoinHostPort("127.0.0.1", port) }
-
-func setFlags(sets []string) []string {
-	var flags []string
-	for _, s := range sets {
-		flags = append(flags, "--set", s)
-	}
-	return flags
-}
 
 func of(role string, sets []string) []string {
 	var mine []string
@@ -176,15 +157,18 @@ type process struct {
 	end syscall.Signal
 }
 
-func (s *Server) start(ctx context.Context, binary, name string, args []string) (*process, error) {
-	p, err := s.run(binary, name, args)
+func (s *Server) start(ctx context.Context, binary, name string, sets []string, args ...string) (*process, error) {
+	p, err := s.run(binary, name, sets, args...)
 	if err != nil {
 		return nil, err
 	}
 	return p, p.await(ctx)
 }
 
-func (s *Server) run(binary, name string, args []string) (*process, error) {
+func (s *Server) run(binary, name string, sets []string, args ...string) (*process, error) {
+	for _, set := range sets {
+		args = append(args, "--set", set)
+	}
 	// Not CommandContext: it kills, and a server is to stop gracefully.
 	return s.add(exec.Command(binary, args...), name, syscall.SIGTERM) //nolint:noctx // stopped by Stop
 }
@@ -194,7 +178,7 @@ func (s *Server) add(cmd *exec.Cmd, name string, end syscall.Signal) (*process, 
 	if s.noPort != nil {
 		return nil, s.noPort
 	}
-	started, err := launch.Start(cmd, filepath.Join(s.dir, fmt.Sprintf("%s-%d.log", name, len(s.procs))))
+	started, err := launch.Start(cmd, filepath.Join(s.Dir, fmt.Sprintf("%s-%d.log", name, len(s.procs))))
 	if err != nil {
 		return nil, err
 	}

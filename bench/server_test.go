@@ -28,18 +28,18 @@ be) echo ready backend_id=9 http=10 rpc=11;;
 esac
 while :; do sleep 0.02; done`
 	bin := standIn(t, waits)
-	s, err := StartStandalone(t.Context(), bin, []string{"be:a=b"})
+	s, err := StartOurs(t.Context(), bin, 0, 0, []string{"be:a=b"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.Target.Login.Addr != "127.0.0.1:1" || s.Target.HTTP != "127.0.0.1:3" || len(s.Target.PIDs) != 1 {
+	if s.Login.Addr != "127.0.0.1:1" || s.HTTP != "127.0.0.1:3" || len(s.PIDs) != 1 {
 		t.Errorf("%+v", s.Target)
 	}
-	c, err := StartCluster(t.Context(), bin, 1, 1, []string{"fe:x=1", "be:y=2"})
+	c, err := StartOurs(t.Context(), bin, 1, 1, []string{"fe:x=1", "be:y=2"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if c.Target.Login.Addr != "127.0.0.1:4" || c.Target.HTTP != "127.0.0.1:10" || len(c.Target.PIDs) != 2 {
+	if c.Login.Addr != "127.0.0.1:4" || c.HTTP != "127.0.0.1:10" || len(c.PIDs) != 2 {
 		t.Errorf("%+v", c.Target)
 	}
 	for name, want := range map[string][]string{
@@ -59,15 +59,15 @@ while :; do sleep 0.02; done`
 		if err := s.Stop(); err != nil {
 			t.Error(err)
 		}
-		if _, err := os.Stat(s.dir); !os.IsNotExist(err) {
-			t.Errorf("%s is still there", s.dir)
+		if _, err := os.Stat(s.Dir); !os.IsNotExist(err) {
+			t.Errorf("%s is still there", s.Dir)
 		}
 	}
 }
 
 func TestStartTellsWhy(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
-	_, err := StartStandalone(t.Context(), standIn(t, "echo no disk >&2; exit 3"), nil)
+	_, err := StartOurs(t.Context(), standIn(t, "echo no disk >&2; exit 3"), 0, 0, nil)
 	if err == nil || !strings.Contains(err.Error(), "no disk") || !strings.Contains(err.Error(), "exit status 3") {
 		t.Errorf("%v", err)
 	}

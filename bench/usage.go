@@ -42,7 +42,7 @@ func readUsage(pids []int) usage {
 }
 
 // CPU is the time that the server's processes have used.
-func (s *Server) CPU() time.Duration { return readUsage(s.Target.PIDs).server }
+func (s *Server) CPU() time.Duration { return readUsage(s.PIDs).server }
 
 func (u usage) since(before usage) usage {
 	return usage{client: u.client - before.client, server: u.server - before.server, busy: u.busy - before.busy}

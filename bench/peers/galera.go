@@ -23,7 +23,7 @@ func installGalera(context.Context) (bench.Contender, error) {
 		return bench.Contender{}, fmt.Errorf("%w: install Debian's mariadb-server and galera-4", err)
 	}
 	return bench.Contender{Start: func(ctx context.Context) (*bench.Server, error) {
-		return bench.StartPeer(program, "Galera", func(s *bench.Server) error { return startGalera(ctx, s, program) })
+		return bench.StartServer("Galera", func(s *bench.Server) error { return startGalera(ctx, s, program) })
 	}}, nil
 }
 
@@ -33,9 +33,9 @@ func startGalera(ctx context.Context, s *bench.Server, program string) error {
 	if err != nil {
 		return err
 	}
-	s.Target.NeedsKey = true
+	s.NeedsKey = true
 	ready := func(ctx context.Context) error {
-		c, err := bench.Dial(ctx, s.Target.Login)
+		c, err := bench.Dial(ctx, s.Login)
 		if err != nil {
 			return err
 		}
@@ -44,8 +44,8 @@ func startGalera(ctx context.Context, s *bench.Server, program string) error {
 	join := ""
 	for range 3 {
 		port := s.FreePort(ctx)
-		dir, group := filepath.Join(s.Dir(), port), loopback+s.FreePort(ctx)
-		common := []string{"--no-defaults", "--datadir=" + dir, "--tmpdir=" + s.Dir()}
+		dir, group := filepath.Join(s.Dir, port), loopback+s.FreePort(ctx)
+		common := []string{"--no-defaults", "--datadir=" + dir, "--tmpdir=" + s.Dir}
 		if join == "" {
 			err = s.Prepare(ctx, program, "mariadb-install-db", append(common, "--auth-root-authentication-method=normal", "--skip-test-db")...)
 		} else { // a node that joins copies the files of a member
@@ -54,7 +54,7 @@ func startGalera(ctx context.Context, s *bench.Server, program string) error {
 		if err != nil {
 			return err
 		}
-		s.Target.Login = bench.Login{Addr: loopback + port, User: "root"}
+		s.Login = bench.Login{Addr: loopback + port, User: "root"}
 		if err := s.Serve(ctx, syscall.SIGKILL, ready, program, slices.Concat(common, bench.MariaDBOptions, []string{
 			"--socket=" + dir + ".sock", "--port=" + port, "--binlog-format=ROW", "--innodb-autoinc-lock-mode=2",
 			"--wsrep-on", "--wsrep-provider=" + galeraLibrary, "--wsrep-slave-threads=16",

@@ -30,7 +30,7 @@ log.flush.interval.messages=1
 `
 
 func startKafka(ctx context.Context, s *bench.Server, installed string) error {
-	k, config := kafka{loopback + s.FreePort(ctx)}, filepath.Join(s.Dir(), "server.properties")
+	k, config := kafka{loopback + s.FreePort(ctx)}, filepath.Join(s.Dir, "server.properties")
 	if err := os.WriteFile(config, fmt.Appendf(nil, kafkaConfig, k.addr, loopback+s.FreePort(ctx)), 0o600); err != nil {
 		return err
 	}

@@ -96,7 +96,7 @@ func sendJSONLines(ctx context.Context, c *connection, lines []byte) error {
 }
 
 func sendFile(ctx context.Context, c *connection, lines []byte) error {
-	if err := os.WriteFile(filepath.Join(c.server.Dir(), "lines.json"), lines, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(c.server.Dir, "lines.json"), lines, 0o600); err != nil {
 		return err
 	}
 	_, _, err := c.ask(ctx, c, "INSERT INTO logs SELECT * FROM file('lines.json', JSONEachRow, $$`@timestamp` DateTime64(6, 'UTC'), "+
@@ -141,7 +141,7 @@ func inUTC(v string) string {
 
 // dirBytes adds up the files in a folder of the server's directory.
 func (c *connection) dirBytes(folder string) (size int, err error) {
-	err = filepath.Walk(filepath.Join(c.server.Dir(), folder), func(_ string, info fs.FileInfo, err error) error {
+	err = filepath.Walk(filepath.Join(c.server.Dir, folder), func(_ string, info fs.FileInfo, err error) error {
 		if err == nil && !info.IsDir() {
 			size += int(info.Size())
 		}

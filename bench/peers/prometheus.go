@@ -55,12 +55,12 @@ var metricSources = []*metricSource{{
 // startWith starts a program, given its flags for the address and for the data, and further ones.
 func startWith(program, address, data string, flags ...string) starter {
 	return func(ctx context.Context, s *bench.Server, installed string) error {
-		s.Target.HTTP = loopback + s.FreePort(ctx)
+		s.HTTP = loopback + s.FreePort(ctx)
 		ready := func(ctx context.Context) error {
-			_, err := bench.Fetch(ctx, s.Target.HTTP, "/api/v1/query?query=1", "")
+			_, err := bench.Fetch(ctx, s.HTTP, "/api/v1/query?query=1", "")
 			return err
 		}
-		return s.Serve(ctx, syscall.SIGKILL, ready, filepath.Join(installed, program), append(flags, address+s.Target.HTTP, data+filepath.Join(s.Dir(), "data"))...)
+		return s.Serve(ctx, syscall.SIGKILL, ready, filepath.Join(installed, program), append(flags, address+s.HTTP, data+filepath.Join(s.Dir, "data"))...)
 	}
 }
 
@@ -108,7 +108,7 @@ func (s *metricSource) rangePath(query string, start, end, step int) string {
 
 // write sends remote writes. Those and all later requests go to dorisgo's frontend.
 func (s *metricSource) write(ctx context.Context, c *connection, bodies iter.Seq[[]byte]) error {
-	c.server.Target.HTTP = cmp.Or(c.server.Target.Frontend, c.server.Target.HTTP)
+	c.server.HTTP = cmp.Or(c.server.Frontend, c.server.HTTP)
 	for body := range bodies {
 		if _, _, err := c.request(ctx, http.MethodPost, s.prefix+"/api/v1/write", bytes.NewReader(body)); err != nil {
 			return err

@@ -31,7 +31,7 @@ w.stdout.level=ERROR
 
 func startQuestDB(commitMode string) starter {
 	return func(ctx context.Context, s *bench.Server, installed string) error {
-		q, conf := questDB{loopback + s.FreePort(ctx)}, filepath.Join(s.Dir(), "conf")
+		q, conf := questDB{loopback + s.FreePort(ctx)}, filepath.Join(s.Dir, "conf")
 		if err := os.Mkdir(conf, 0o700); err != nil {
 			return err
 		}
@@ -40,14 +40,14 @@ func startQuestDB(commitMode string) starter {
 				return err
 			}
 		}
-		s.Target.HTTP = q.addr
+		s.HTTP = q.addr
 		s.Speak(q.addr, q, bench.Fields)
 		ready := func(ctx context.Context) error {
 			_, err := q.Version(ctx)
 			return err
 		}
-		return s.Serve(ctx, syscall.SIGKILL, ready, "java", "-XX:+UseParallelGC", "-Djava.io.tmpdir="+s.Dir(),
-			"-p", installed, "-m", "io.questdb/io.questdb.ServerMain", "-d", s.Dir())
+		return s.Serve(ctx, syscall.SIGKILL, ready, "java", "-XX:+UseParallelGC", "-Djava.io.tmpdir="+s.Dir,
+			"-p", installed, "-m", "io.questdb/io.questdb.ServerMain", "-d", s.Dir)
 	}
 }
 

@@ -38,7 +38,7 @@ type server struct {
 
 type (
 	installer func(context.Context) (bench.Contender, error)
-	// starter is for bench.StartPeer.
+	// starter is for bench.StartServer.
 	starter func(ctx context.Context, s *bench.Server, installed string) error
 )
 
@@ -116,7 +116,7 @@ func added(start starter, registry, version string, flags ...string) installer {
 	return func(ctx context.Context) (bench.Contender, error) {
 		dir, err := pinned(ctx, registry, version, flags...)
 		return bench.Contender{Start: func(ctx context.Context) (*bench.Server, error) {
-			return bench.StartPeer(version, "a peer", func(s *bench.Server) error { return start(ctx, s, dir) })
+			return bench.StartServer(version, func(s *bench.Server) error { return start(ctx, s, dir) })
 		}}, err
 	}
 }

@@ -61,9 +61,9 @@ var clickHouseServer string
 
 func startClickHouse(ctx context.Context, s *bench.Server, installed string) error {
 	port := s.FreePort(ctx)
-	s.Target.HTTP = loopback + port
+	s.HTTP = loopback + port
 	ready := func(ctx context.Context) error {
-		_, err := bench.Fetch(ctx, s.Target.HTTP, "/", "SELECT 1")
+		_, err := bench.Fetch(ctx, s.HTTP, "/", "SELECT 1")
 		return err
 	}
 	return s.Serve(ctx, syscall.SIGKILL, ready, filepath.Join(installed, "bin", "python"), "-c", clickHouseServer, port)
@@ -88,8 +88,8 @@ func (s *source) connect(ctx context.Context) (*connection, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.server.Target.Doris {
-		c.mysql, err = bench.Dial(ctx, c.server.Target.Login)
+	if c.server.Doris {
+		c.mysql, err = bench.Dial(ctx, c.server.Login)
 	}
 	for i := 0; i < len(s.setup) && err == nil; i++ {
 		_, _, err = c.ask(ctx, c, s.setup[i])
@@ -110,7 +110,7 @@ func (c *connection) close() error {
 }
 
 func (c *connection) request(ctx context.Context, method, path string, body io.Reader) ([]byte, time.Duration, error) {
-	req, err := http.NewRequestWithContext(ctx, method, "http://"+c.server.Target.HTTP+path, body)
+	req, err := http.NewRequestWithContext(ctx, method, "http://"+c.server.HTTP+path, body)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -133,7 +133,7 @@ func (c *connection) write(ctx context.Context, rows []byte) error {
 		_, _, err := c.request(ctx, http.MethodPost, "/write?db=bench", bytes.NewReader(rows))
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(c.server.Dir(), "rows.csv"), rows, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(c.server.Dir, "rows.csv"), rows, 0o600); err != nil {
 		return err
 	}
 	_, _, err := c.ask(ctx, c, "INSERT INTO cpu FROM INFILE 'rows.csv' FORMAT CSV")

@@ -195,7 +195,7 @@ func startMariaDB(ctx context.Context, sets []string) (*bench.Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: install MariaDB's server", err)
 	}
-	return bench.MariaDB.Start(ctx, program, sets)
+	return bench.MariaDB.Contender(program, sets).Start(ctx)
 }
 
 // progressLine keeps one line of a terminal up to date. A log gets only what is done.

@@ -53,7 +53,7 @@ is not found (mariadbd, postgres, clickhouse-server, victoria-logs, influxd) is 
   dorisgo bench peers --case insert-100 --peer none --keys random --duration 30m --watch 1m
   dorisgo bench peers --case sync-1-alone,tables-300 --peer none --duration 10m --soak`,
 	}
-	f := peersFlags{benchFlags: benchFlags{ours: bench.Target{Name: "dorisgo"}}}
+	var f peersFlags
 	f.Database = benchDatabase
 	p := c.Flags()
 	p.SortFlags = false
@@ -78,10 +78,10 @@ is not found (mariadbd, postgres, clickhouse-server, victoria-logs, influxd) is 
 		}
 		o := f.options(cmd.ErrOrStderr())
 		defer o.Progress("", false)
-		ours := func(ctx context.Context) (*bench.Server, error) {
+		ours := bench.Contender{Name: "dorisgo", Start: func(ctx context.Context) (*bench.Server, error) {
 			return startBinary(ctx, f.paths["dorisgo"], f.frontends, f.backends, f.sets)
-		}
-		if err = comparison.Run(cmd.Context(), ours, cases, f.sets, o); len(comparison.Results) == 0 {
+		}}
+		if err = comparison.Run(cmd.Context(), ours, cases, o); len(comparison.Results) == 0 {
 			return nil, err
 		}
 		return comparison, errors.Join(err, comparison.Err(), comparison.Save(f.dir))
@@ -98,7 +98,7 @@ func (f *peersFlags) plan() (*bench.Comparison, []bench.Headline, error) {
 		if !slices.Contains(f.peers, p.Name) {
 			continue
 		}
-		if wrong := comparison.Add(p, f.paths[p.Name]); wrong != nil {
+		if wrong := comparison.Add(p, f.paths[p.Name], f.sets); wrong != nil {
 			err = errors.Join(err, fmt.Errorf("--program %s: %w", p.Name, wrong))
 		}
 	}
