@@ -17,7 +17,6 @@ type driver interface {
 	count(ctx context.Context, name string) (int64, error)
 	// size is the table's bytes on disk, without logs; 0 if they are unknown.
 	size(ctx context.Context, name string) (int64, error)
-	drop(name string) error
 }
 
 // keyDriver can also read rows by their key, the INT column id.
@@ -70,13 +69,6 @@ func (d mysqlDriver) size(ctx context.Context, name string) (int64, error) {
 	}
 	return n, err
 }
-
-func (d mysqlDriver) drop(name string) error { return d.s.drop(name) }
-
-// disposable is part of the drivers of servers that are removed with all their data.
-type disposable struct{}
-
-func (disposable) drop(string) error { return nil }
 
 // dial adds n connections to a loop. open sets each one up and gives it its script.
 func dial(ctx context.Context, addr string, l *loop, n int, reply replyReader, open func(net.Conn) (script, error)) error {

@@ -125,19 +125,12 @@ func (c Headline) read(ctx context.Context, s *session, r *Result) error {
 	if err := d.create(ctx, name, t, model{unique: true, rowStore: true}); err != nil {
 		return err
 	}
-	var fill, l loop
-	defer fill.close()
-	defer l.close()
 	w := writer{name: name, table: t, source: NewGenerator(t, s.Seed), format: Prepared, mode: Off, batch: c.Ingest.Rows, limit: readRows}
-	if err := d.writers(ctx, &w, &fill, 1); err != nil {
+	if err := s.fill(ctx, &w, 1, "filling the table"); err != nil {
 		return err
 	}
-	if _, err := s.play(ctx, &fill, "filling the table", 0); err != nil {
-		return err
-	}
-	if len(fill.errors) > 0 {
-		return fmt.Errorf("cannot fill the table: %s", fill.errors.lines()[0])
-	}
+	var l loop
+	defer l.close()
 	rng := s.random()
 	if err := d.readers(ctx, name, func() uint32 { return 1 + rng.Uint32N(readRows) }, &l, c.Ingest.Connections); err != nil {
 		return err
@@ -145,5 +138,5 @@ func (c Headline) read(ctx context.Context, s *session, r *Result) error {
 	if err := s.measure(ctx, &l, r, s.Warmup, s.Duration); err != nil {
 		return err
 	}
-	return d.drop(name)
+	return s.drop(name)
 }

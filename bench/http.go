@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -57,6 +58,26 @@ func Fetch(ctx context.Context, addr, path, body string) (string, error) {
 		err = fmt.Errorf("%s %s: HTTP %d: %.300s", path, body, p.status, p.body)
 	}
 	return strings.TrimSpace(string(p.body)), err
+}
+
+// Answers tells Serve that a server is ready once Fetch succeeds.
+func Answers(addr, path, body string) func(context.Context) error {
+	return func(ctx context.Context) error {
+		_, err := Fetch(ctx, addr, path, body)
+		return err
+	}
+}
+
+// find is the first group of a pattern in a page.
+func find(ctx context.Context, addr, path, pattern string) (string, error) {
+	text, err := Fetch(ctx, addr, path, "")
+	if err != nil {
+		return "", err
+	}
+	if m := regexp.MustCompile(pattern).FindStringSubmatch(text); m != nil {
+		return m[1], nil
+	}
+	return "", fmt.Errorf("%s gives %.300s", path, text)
 }
 
 // web is the target's login at its HTTP port.

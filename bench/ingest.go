@@ -164,7 +164,7 @@ func (c Ingest) run(ctx context.Context, s *session, r *Result) error {
 		}
 	}
 	for _, name := range names {
-		if err := s.driver.drop(name); err != nil {
+		if err := s.drop(name); err != nil {
 			return err
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
-	"strings"
 )
 
 // Shape is one of the five mixes of sysbench's statements in TDSQL-C's document.
@@ -121,17 +120,9 @@ func (c OLTP) fill(ctx context.Context, s *session, r *Result, i int) error {
 	if err := s.create(name, sbtest, model{unique: true, rowStore: true}, false); err != nil {
 		return err
 	}
-	var l loop
-	defer l.close()
 	w := writer{name: name, table: sbtest, source: NewGenerator(sbtest, s.Seed+uint64(i)), format: CSV, mode: Off, batch: 20_000, limit: size}
-	if err := w.connect(ctx, s, &l, 2); err != nil {
+	if err := s.fill(ctx, &w, 2, fmt.Sprintf("filling table %d of %d", i+1, c.Tables)); err != nil {
 		return err
-	}
-	if _, err := s.play(ctx, &l, fmt.Sprintf("filling table %d of %d", i+1, c.Tables), 0); err != nil {
-		return err
-	}
-	if len(l.errors) > 0 {
-		return fmt.Errorf("cannot fill %s: %s", name, strings.Join(l.errors.lines(), "; "))
 	}
 	return s.verify(ctx, r, "SELECT COUNT(*) FROM "+s.path(name), size, size, 0)
 }

@@ -2,12 +2,10 @@ package bench
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"syscall"
 )
@@ -34,14 +32,11 @@ var clickHouse = &Peer{
 		}
 		d := clickHouseDriver{addr: loopback(port)}
 		s.driver = d
-		return s.Serve(ctx, syscall.SIGTERM, answers(d), program, "--config-file="+config)
+		return s.Serve(ctx, syscall.SIGTERM, Answers(d.addr, "/", "SELECT 1"), program, "--config-file="+config)
 	},
 }
 
-type clickHouseDriver struct {
-	disposable
-	addr string
-}
+type clickHouseDriver struct{ addr string }
 
 func (d clickHouseDriver) version(ctx context.Context) (string, error) {
 	return Fetch(ctx, d.addr, "/", "SELECT version()")
@@ -82,25 +77,16 @@ var victoriaLogs = &Peer{
 		port := s.FreePort(ctx)
 		d := victoriaLogsDriver{addr: loopback(port)}
 		s.driver, s.HTTP = d, d.addr
-		return s.Serve(ctx, syscall.SIGTERM, answers(d), program,
+		return s.Serve(ctx, syscall.SIGTERM, Answers(d.addr, "/metrics", ""), program,
 			"-storageDataPath="+filepath.Join(s.Dir, "data"), "-httpListenAddr="+d.addr, "-retentionPeriod=100y", "-loggerLevel=WARN")
 	},
 }
 
 // victoriaLogsDriver has no tables: the server holds the rows of one measurement.
-type victoriaLogsDriver struct {
-	disposable
-	addr string
-}
-
-var victoriaLogsVersion = regexp.MustCompile(`short_version="([^"]*)"`)
+type victoriaLogsDriver struct{ addr string }
 
 func (d victoriaLogsDriver) version(ctx context.Context) (string, error) {
-	text, err := Fetch(ctx, d.addr, "/metrics", "")
-	if m := victoriaLogsVersion.FindStringSubmatch(text); m != nil {
-		return m[1], err
-	}
-	return "", err
+	return find(ctx, d.addr, "/metrics", `short_version="([^"]*)"`)
 }
 
 func (victoriaLogsDriver) create(context.Context, string, *Table, model) error { return nil }
@@ -115,15 +101,7 @@ func (d victoriaLogsDriver) writers(ctx context.Context, w *writer, l *loop, n i
 }
 
 func (d victoriaLogsDriver) count(ctx context.Context, _ string) (int64, error) {
-	text, err := Fetch(ctx, d.addr, "/select/logsql/query?query="+url.QueryEscape("* | count() n"), "")
-	if err != nil {
-		return 0, err
-	}
-	var row struct {
-		N int64 `json:"n,string"`
-	}
-	err = json.Unmarshal([]byte(text), &row)
-	return row.N, err
+	return parseNumber(find(ctx, d.addr, "/select/logsql/query?query="+url.QueryEscape("* | count() n"), `"n":"(\d+)"`))
 }
 
 func (d victoriaLogsDriver) size(ctx context.Context, _ string) (int64, error) {

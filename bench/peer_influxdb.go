@@ -6,7 +6,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"syscall"
 )
 
@@ -28,37 +27,21 @@ var influxDB = &Peer{
 			return err
 		}
 		s.driver = d
-		ready := func(ctx context.Context) error {
-			_, err := Fetch(ctx, d.addr, "/query?q=CREATE+DATABASE+bench", "-") // the body makes it a POST
-			return err
-		}
+		ready := Answers(d.addr, "/query?q=CREATE+DATABASE+bench", "-") // the body makes it a POST
 		return s.Serve(ctx, syscall.SIGKILL, ready, program, "run", "-config", config)
 	},
 }
 
-type influxDBDriver struct {
-	disposable
-	addr string
-}
+type influxDBDriver struct{ addr string }
 
-// find is the first group of a pattern in the answer to a query.
-func (d influxDBDriver) find(ctx context.Context, query, pattern string) (string, error) {
-	text, err := Fetch(ctx, d.addr, "/query?db=bench&q="+url.QueryEscape(query), "")
-	if err != nil {
-		return "", err
-	}
-	if m := regexp.MustCompile(pattern).FindStringSubmatch(text); m != nil {
-		return m[1], nil
-	}
-	return "", fmt.Errorf("%s gives %.300s", query, text)
-}
+func influxQuery(query string) string { return "/query?db=bench&q=" + url.QueryEscape(query) }
 
 func (d influxDBDriver) version(ctx context.Context) (string, error) {
-	return d.find(ctx, "SHOW DIAGNOSTICS FOR 'build'", `"([^"]*)"]]`)
+	return find(ctx, d.addr, influxQuery("SHOW DIAGNOSTICS FOR 'build'"), `"([^"]*)"]]`)
 }
 
 func (d influxDBDriver) count(ctx context.Context, name string) (int64, error) {
-	return parseNumber(d.find(ctx, "SELECT count(usage_user) FROM "+name, `(\d+)]]`))
+	return parseNumber(find(ctx, d.addr, influxQuery("SELECT count(usage_user) FROM "+name), `(\d+)]]`))
 }
 
 func (d influxDBDriver) writers(ctx context.Context, w *writer, l *loop, n int) error {

@@ -29,25 +29,18 @@ var postgreSQL = &Peer{
 		port := s.FreePort(ctx)
 		d := postgresDriver{addr: loopback(port)}
 		s.driver = d
+		ready := func(ctx context.Context) error {
+			_, err := d.version(ctx)
+			return err
+		}
 		// SIGQUIT spares it a checkpoint of data that is about to be removed.
-		return s.Serve(ctx, syscall.SIGQUIT, answers(d), program, "-D", data, "-h", "127.0.0.1", "-p", port, "-k", "",
+		return s.Serve(ctx, syscall.SIGQUIT, ready, program, "-D", data, "-h", "127.0.0.1", "-p", port, "-k", "",
 			"--fsync=on", "--synchronous_commit=on", "--shared_buffers=1GB", "--max_wal_size=4GB", "--max_connections=400", "--jit=off")
 	},
 }
 
-// answers tells that a server is ready.
-func answers(d driver) func(context.Context) error {
-	return func(ctx context.Context) error {
-		_, err := d.version(ctx)
-		return err
-	}
-}
-
 // postgresDriver speaks version 3 of the protocol, to a server that trusts it.
-type postgresDriver struct {
-	disposable
-	addr string
-}
+type postgresDriver struct{ addr string }
 
 func (d postgresDriver) version(ctx context.Context) (string, error) {
 	return d.value(ctx, "SHOW server_version")

@@ -23,7 +23,6 @@ func (s *Server) Speak(addr string, p Protocol, f Format) {
 }
 
 type protocolDriver struct {
-	disposable
 	p      Protocol
 	addr   string
 	format Format

@@ -48,25 +48,14 @@ func mysqlReply(b []byte) (size int, rows int64, err error) {
 
 // loadReply reads the answer to a Stream Load.
 func loadReply(b []byte) (size int, rows int64, err error) {
-	head, body, found := bytes.Cut(b, []byte("\r\n\r\n"))
-	if !found {
-		if len(b) > 64<<10 {
-			return 0, 0, errReply
-		}
+	size, _, err = HTTPReply(b)
+	if err != nil { // only the field Status says that nothing was stored
+		return 0, 0, fmt.Errorf("%w: %s", errReply, err.Error())
+	}
+	if size == 0 {
 		return 0, 0, nil
 	}
-	n, err := contentLength(head)
-	if err != nil {
-		return 0, 0, err
-	}
-	if len(body) < n {
-		return 0, 0, nil
-	}
-	body, size = body[:n], len(head)+4+n
-	if !bytes.HasPrefix(head, []byte("HTTP/1.1 200")) {
-		line, _, _ := bytes.Cut(head, []byte("\r\n"))
-		return 0, 0, fmt.Errorf("%w: %s", errReply, line)
-	}
+	body := b[:size]
 	if status := textField(body, "Status"); status != "Success" && status != "Publish Timeout" {
 		return size, 0, &ServerError{Text: status + ": " + textField(body, "Message")}
 	}
@@ -77,7 +66,7 @@ func loadReply(b []byte) (size int, rows int64, err error) {
 	return size, rows, nil
 }
 
-// HTTPReply reads the answer of a peer, whose status says all.
+// HTTPReply reads an answer whose status says all.
 func HTTPReply(b []byte) (size int, rows int64, err error) {
 	head, body, found := bytes.Cut(b, []byte("\r\n\r\n"))
 	if len(b) > 1<<20 {
@@ -88,11 +77,12 @@ func HTTPReply(b []byte) (size int, rows int64, err error) {
 	case !found:
 		return 0, 0, nil
 	case bytes.Contains(head, []byte("chunked")):
-		// Nothing follows an answer, so it is enough to look at the end.
-		if !bytes.HasSuffix(b, []byte("\r\n0\r\n\r\n")) {
+		const lastChunk = "\r\n0\r\n\r\n"
+		end := bytes.Index(b[len(head)+2:], []byte(lastChunk)) // its first line end may be the head's
+		if end < 0 {
 			return 0, 0, nil
 		}
-		n = len(body)
+		n = end + len(lastChunk) - 2
 	case !bytes.HasPrefix(head, []byte("HTTP/1.1 204")):
 		if n, err = contentLength(head); err != nil || len(body) < n {
 			return 0, 0, err

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -314,6 +316,20 @@ func (s *session) play(ctx context.Context, l *loop, what string, d time.Duratio
 	return p, err
 }
 
+// fill sends all of w's rows over n connections, without measuring.
+func (s *session) fill(ctx context.Context, w *writer, n int, what string) error {
+	var l loop
+	defer l.close()
+	if err := s.driver.writers(ctx, w, &l, n); err != nil {
+		return err
+	}
+	_, err := s.play(ctx, &l, what, 0)
+	if err == nil && len(l.errors) > 0 {
+		return fmt.Errorf("cannot fill %s: %s", w.name, strings.Join(l.errors.lines(), "; "))
+	}
+	return err
+}
+
 // create makes a table. Unless it is to be kept, it does not outlive the run.
 func (s *session) create(name string, t *Table, m model, keep bool) error {
 	m.hiddenKey = s.NeedsKey
@@ -368,19 +384,11 @@ func (s *session) cleanUp(ctx context.Context) (err error) {
 
 // connect adds n MySQL connections to a loop. open sets each one up and gives it its script.
 func (s *session) connect(ctx context.Context, l *loop, n int, open func(*Conn) (script, error)) error {
-	for i := range n {
-		c, err := Dial(ctx, s.Login)
-		if err != nil {
-			return fmt.Errorf("connection %d: %w", i+1, err)
+	return dial(ctx, s.Login.Addr, l, n, mysqlReply, func(nc net.Conn) (script, error) {
+		c := newConn(nc)
+		if err := c.logIn(s.Login); err != nil {
+			return nil, fmt.Errorf("cannot log in: %w", err)
 		}
-		next, err := open(c)
-		if err != nil {
-			c.Close()
-			return fmt.Errorf("connection %d: %w", i+1, err)
-		}
-		if err := l.add(c.nc, next, mysqlReply); err != nil {
-			return err
-		}
-	}
-	return nil
+		return open(c)
+	})
 }

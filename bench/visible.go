@@ -179,7 +179,7 @@ func (s *session) paced(ctx context.Context, r *Result, m model, n int, settings
 	if !s.Doris {
 		return errors.New("this benchmark is about group commit, which MySQL does not have")
 	}
-	name := fmt.Sprint("t", time.Now().UnixNano())
+	name := scratchName()
 	if err := s.create(name, Scores, m, false); err != nil {
 		return err
 	}

@@ -4,11 +4,13 @@ import (
 	"bufio"
 	"context"
 	"crypto/sha1"
+	"crypto/subtle"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"time"
 )
@@ -57,13 +59,15 @@ const (
 // setupTimeout bounds each answer outside the measured time.
 const setupTimeout = 60 * time.Second
 
+func newConn(nc net.Conn) *Conn { return &Conn{nc: nc, r: bufio.NewReader(nc), timeout: setupTimeout} }
+
 // Dial connects and logs in with the native password.
 func Dial(ctx context.Context, l Login) (*Conn, error) {
 	nc, err := (&net.Dialer{Timeout: setupTimeout}).DialContext(ctx, "tcp", l.Addr)
 	if err != nil {
 		return nil, err
 	}
-	c := &Conn{nc: nc, r: bufio.NewReader(nc), timeout: setupTimeout}
+	c := newConn(nc)
 	if err := c.logIn(l); err != nil {
 		nc.Close()
 		return nil, fmt.Errorf("cannot log in at %s: %w", l.Addr, err)
@@ -136,10 +140,8 @@ func scramble(password string, salt []byte) []byte {
 	}
 	once := sha1.Sum([]byte(password))
 	twice := sha1.Sum(once[:])
-	mask := sha1.Sum(append(append([]byte{}, salt...), twice[:]...))
-	for i := range once {
-		once[i] ^= mask[i]
-	}
+	mask := sha1.Sum(slices.Concat(salt, twice[:]))
+	subtle.XORBytes(once[:], once[:], mask[:])
 	return once[:]
 }
 

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"iter"
 	"math/rand/v2"
 
 	"github.com/klauspost/compress/s2"
@@ -36,38 +35,36 @@ var longGraphs = []struct {
 }
 
 // history yields the bodies of remote writes in the order of time, each with podLife of samples.
-func history() iter.Seq[[]byte] {
-	return func(yield func([]byte) bool) {
-		rng, totals := rand.New(rand.NewPCG(7, 0)), map[string]int{}
-		for start := firstReport - historyDays*day; start < firstReport; start += podLife {
-			var request prompb.WriteRequest
-			add := func(most int, pairs ...string) {
-				set := labels.FromStrings(append([]string{"job", "app", "__name__"}, pairs...)...)
-				series, total := prompb.TimeSeries{Labels: prompb.FromLabels(set, nil)}, totals[set.String()]
-				for second := start; second < start+podLife; second += 60 {
-					total += rng.IntN(most)
-					series.Samples = append(series.Samples, prompb.Sample{Value: float64(total), Timestamp: int64(second)*1000 + int64(set.Hash()%59_000)})
-				}
-				request.Timeseries, totals[set.String()] = append(request.Timeseries, series), total
+func history(yield func([]byte) bool) {
+	rng, totals := rand.New(rand.NewPCG(7, 0)), map[string]int{}
+	for start := firstReport - historyDays*day; start < firstReport; start += podLife {
+		var request prompb.WriteRequest
+		add := func(most int, pairs ...string) {
+			set := labels.FromStrings(append([]string{"job", "app", "__name__"}, pairs...)...)
+			series, total := prompb.TimeSeries{Labels: prompb.FromLabels(set, nil)}, totals[set.String()]
+			for second := start; second < start+podLife; second += 60 {
+				total += rng.IntN(most)
+				series.Samples = append(series.Samples, prompb.Sample{Value: float64(total), Timestamp: int64(second)*1000 + int64(set.Hash()%59_000)})
 			}
-			add(3, "temperature")
+			request.Timeseries, totals[set.String()] = append(request.Timeseries, series), total
+		}
+		add(3, "temperature")
+		for i := range 16 {
+			add(1000, "requests_total", "handler", fmt.Sprint(i))
+		}
+		if start >= firstReport-recentDays*day {
 			for i := range 16 {
-				add(1000, "requests_total", "handler", fmt.Sprint(i))
-			}
-			if start >= firstReport-recentDays*day {
-				for i := range 16 {
-					for bucket, le := range []string{"0.01", "0.025", "0.05", "0.1", "0.25", "0.5", "1", "2.5", "5", "10", "25", "+Inf"} {
-						add(50*(bucket+1), "latency_bucket", "handler", fmt.Sprint(i), "le", le)
-					}
-				}
-				for i := range 100 {
-					add(60, "pod_cpu_total", "pod", fmt.Sprintf("app-%d-%d", start, i))
+				for bucket, le := range []string{"0.01", "0.025", "0.05", "0.1", "0.25", "0.5", "1", "2.5", "5", "10", "25", "+Inf"} {
+					add(50*(bucket+1), "latency_bucket", "handler", fmt.Sprint(i), "le", le)
 				}
 			}
-			message, _ := request.Marshal() // has no error
-			if !yield(s2.EncodeSnappy(nil, message)) {
-				return
+			for i := range 100 {
+				add(60, "pod_cpu_total", "pod", fmt.Sprintf("app-%d-%d", start, i))
 			}
+		}
+		message, _ := request.Marshal() // has no error
+		if !yield(s2.EncodeSnappy(nil, message)) {
+			return
 		}
 	}
 }
@@ -84,7 +81,7 @@ func compareHistories() *comparison {
 }
 
 func (s *metricSource) measureHistory(ctx context.Context, c *connection, d *dashboard) error {
-	if err := s.write(ctx, c, history()); err != nil {
+	if err := s.write(ctx, c, history); err != nil {
 		return err
 	}
 	retry.Sleep(ctx, mergeTime())

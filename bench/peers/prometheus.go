@@ -56,10 +56,7 @@ var metricSources = []*metricSource{{
 func startWith(program, address, data string, flags ...string) starter {
 	return func(ctx context.Context, s *bench.Server, installed string) error {
 		s.HTTP = loopback + s.FreePort(ctx)
-		ready := func(ctx context.Context) error {
-			_, err := bench.Fetch(ctx, s.HTTP, "/api/v1/query?query=1", "")
-			return err
-		}
+		ready := bench.Answers(s.HTTP, "/api/v1/query?query=1", "")
 		return s.Serve(ctx, syscall.SIGKILL, ready, filepath.Join(installed, program), append(flags, address+s.HTTP, data+filepath.Join(s.Dir, "data"))...)
 	}
 }
@@ -123,7 +120,7 @@ func mergeTime() time.Duration { return min(max(*duration*2, 5*time.Second), tim
 // load sends all samples, and counts the server's CPU time until its merges have had a minute.
 func (s *metricSource) load(ctx context.Context, c *connection, d *dashboard) error {
 	before := c.server.CPU()
-	if err := s.write(ctx, c, scrapes(scrapeTargets, scrapeCount)); err != nil {
+	if err := s.write(ctx, c, scrapes); err != nil {
 		return err
 	}
 	if s.flush != "" {

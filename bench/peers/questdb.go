@@ -42,10 +42,7 @@ func startQuestDB(commitMode string) starter {
 		}
 		s.HTTP = q.addr
 		s.Speak(q.addr, q, bench.Fields)
-		ready := func(ctx context.Context) error {
-			_, err := q.Version(ctx)
-			return err
-		}
+		ready := bench.Answers(q.addr, "/exp?query=SELECT+1", "")
 		return s.Serve(ctx, syscall.SIGKILL, ready, "java", "-XX:+UseParallelGC", "-Djava.io.tmpdir="+s.Dir,
 			"-p", installed, "-m", "io.questdb/io.questdb.ServerMain", "-d", s.Dir)
 	}

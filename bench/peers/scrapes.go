@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"iter"
 	"math/rand/v2"
 
 	"github.com/klauspost/compress/s2"
@@ -21,25 +20,23 @@ const (
 var cpuModes = []string{"idle", "user", "system", "iowait", "softirq", "irq", "nice", "steal", "guest", "guest_nice"}
 
 // scrapes yields the bodies of remote writes for targets like node_exporter. Half of the series never change, and one scrape in ten is a little late.
-func scrapes(targets, count int) iter.Seq[[]byte] {
-	return func(yield func([]byte) bool) {
-		rng, totals := rand.New(rand.NewPCG(5, 0)), make([][cpuSeries + otherSeries]int, targets)
-		var request prompb.WriteRequest
-		for n := range count * targets {
-			target := n % targets
-			ms := int64(firstReport+n/targets*scrapeEvery)*1000 + int64(target*scrapeEvery*1000/targets+rng.IntN(10)/9*rng.IntN(8))
-			for i := range totals[target] {
-				labels, v := nextSample(rng, target, i, &totals[target][i])
-				request.Timeseries = append(request.Timeseries, prompb.TimeSeries{Labels: labels, Samples: []prompb.Sample{{Value: v, Timestamp: ms}}})
-				if last := n == count*targets-1 && i == len(totals[target])-1; len(request.Timeseries) < writeBatch && !last {
-					continue
-				}
-				message, _ := request.Marshal() // has no error
-				if !yield(s2.EncodeSnappy(nil, message)) {
-					return
-				}
-				request.Timeseries = request.Timeseries[:0]
+func scrapes(yield func([]byte) bool) {
+	rng, totals := rand.New(rand.NewPCG(5, 0)), make([][cpuSeries + otherSeries]int, scrapeTargets)
+	var request prompb.WriteRequest
+	for n := range scrapeCount * scrapeTargets {
+		target := n % scrapeTargets
+		ms := int64(firstReport+n/scrapeTargets*scrapeEvery)*1000 + int64(target*scrapeEvery*1000/scrapeTargets+rng.IntN(10)/9*rng.IntN(8))
+		for i := range totals[target] {
+			labels, v := nextSample(rng, target, i, &totals[target][i])
+			request.Timeseries = append(request.Timeseries, prompb.TimeSeries{Labels: labels, Samples: []prompb.Sample{{Value: v, Timestamp: ms}}})
+			if last := n == scrapeCount*scrapeTargets-1 && i == len(totals[target])-1; len(request.Timeseries) < writeBatch && !last {
+				continue
 			}
+			message, _ := request.Marshal() // has no error
+			if !yield(s2.EncodeSnappy(nil, message)) {
+				return
+			}
+			request.Timeseries = request.Timeseries[:0]
 		}
 	}
 }

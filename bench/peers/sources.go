@@ -62,10 +62,7 @@ var clickHouseServer string
 func startClickHouse(ctx context.Context, s *bench.Server, installed string) error {
 	port := s.FreePort(ctx)
 	s.HTTP = loopback + port
-	ready := func(ctx context.Context) error {
-		_, err := bench.Fetch(ctx, s.HTTP, "/", "SELECT 1")
-		return err
-	}
+	ready := bench.Answers(s.HTTP, "/", "SELECT 1")
 	return s.Serve(ctx, syscall.SIGKILL, ready, filepath.Join(installed, "bin", "python"), "-c", clickHouseServer, port)
 }
 
