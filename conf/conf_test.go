@@ -15,11 +15,6 @@ import (
 
 var update = flag.Bool("update", false, "write what is made of the keys: docs/configuration.md, docs/internals/keys.md, and their names in the Helm chart's schema")
 
-func TestReferenceIsCurrent(t *testing.T) {
-	current(t, "../docs/configuration.md", func(string) string { return Reference() })
-	current(t, "../docs/internals/keys.md", func(string) string { return AdvancedReference() })
-}
-
 func TestChartKnowsTheKeys(t *testing.T) {
 	current(t, "../helm/dorisgo/values.schema.json", func(schema string) string {
 		for file, entries := range map[string][]Entry{"fe.conf": DefaultFE().Entries(), "be.conf": DefaultBE().Entries()} {

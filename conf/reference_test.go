@@ -4,10 +4,16 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"testing"
 )
 
-// Reference is the text of docs/configuration.md.
-func Reference() string {
+func TestReferenceIsCurrent(t *testing.T) {
+	current(t, "../docs/configuration.md", func(string) string { return usualReference() })
+	current(t, "../docs/internals/keys.md", func(string) string { return advancedReference() })
+}
+
+// usualReference is the text of docs/configuration.md.
+func usualReference() string {
 	var b strings.Builder
 	b.WriteString(`# Configuration
 
@@ -36,8 +42,8 @@ The internals have [further keys](internals/keys.md), which you should not need.
 	return b.String()
 }
 
-// AdvancedReference is the text of docs/internals/keys.md.
-func AdvancedReference() string {
+// advancedReference is the text of docs/internals/keys.md.
+func advancedReference() string {
 	var b strings.Builder
 	b.WriteString("# Advanced keys\n\nThese keys tune the internals, or are set by the Helm chart. They work like the [others](../configuration.md).\n" + generated)
 	roles(&b, true)
