@@ -13,7 +13,6 @@ import (
 	"dorisgo/be"
 	"dorisgo/conf"
 	"dorisgo/internal/gossip"
-	"dorisgo/internal/machine"
 	"dorisgo/internal/tcp"
 	"dorisgo/internal/version"
 	"dorisgo/rpc/peer"
@@ -45,10 +44,7 @@ func runBE(cmd *cobra.Command, src conf.Source, accept []string) error {
 	defer started()
 	stopping := &stopWatch{abandon: abandonStop}
 	defer stopping.cancel()
-	abortOnPanic()
-	createPrivately()
-	spareProcs()
-	machine.FloorHeap()
+	tuneProcess()
 	c, warnings, err := loadConf(conf.DefaultBE(), src)
 	if err != nil {
 		return err

@@ -13,7 +13,6 @@ import (
 	"dorisgo/conf"
 	"dorisgo/fe"
 	"dorisgo/internal/gossip"
-	"dorisgo/internal/machine"
 	"dorisgo/internal/tcp"
 	"dorisgo/internal/version"
 )
@@ -39,10 +38,7 @@ func runFE(cmd *cobra.Command, src conf.Source, newCluster bool) (err error) {
 	defer started()
 	stopping := &stopWatch{abandon: abandonStop}
 	defer stopping.cancel()
-	abortOnPanic()
-	createPrivately()
-	spareProcs()
-	machine.FloorHeap()
+	tuneProcess()
 	c, warnings, err := loadConf(conf.DefaultFE(), src)
 	if err != nil {
 		return err

@@ -65,14 +65,15 @@ func (l *logFile) Close() error {
 	return l.Logger.Close()
 }
 
-// newLogger makes a node's logger.
-func newLogger(c *conf.Logs) (*slog.Logger, func() error, error) {
+// openLog makes the logger of a node, and writes the configuration's warnings to it. role is fe,
+// be, or empty for a standalone.
+func openLog(role string, c *conf.Logs, warnings []string) (log *slog.Logger, closeLog func(), err error) {
 	var out io.Writer = os.Stderr
 	closer := func() error { return nil }
 	if path := c.LogFile.Get(); path != "" {
 		f, err := openLogFile(path, 0o644, c.LogSizeMB.Int(), c.LogNum.Int())
 		if err != nil {
-			return nil, nil, err
+			return nil, nil, configError(err)
 		}
 		out, closer = f, f.Close
 	}
@@ -81,7 +82,14 @@ func newLogger(c *conf.Logs) (*slog.Logger, func() error, error) {
 	if c.LogFormat.Get() == "json" {
 		h = slog.NewJSONHandler(out, opts)
 	}
-	return slog.New(h), closer, nil
+	log = slog.New(h).With("node", role)
+	if role == "" {
+		log = slog.New(standaloneLog{h})
+	}
+	for _, w := range warnings {
+		log.Warn(w)
+	}
+	return log, func() { logClose(slog.New(h), "the log", closer) }, nil
 }
 
 // openAudit opens the audit log, nil if there is none.

@@ -16,7 +16,6 @@ import (
 	"dorisgo/be"
 	"dorisgo/conf"
 	"dorisgo/internal/fsutil"
-	"dorisgo/internal/machine"
 	"dorisgo/internal/version"
 	"dorisgo/standalone"
 )
@@ -92,10 +91,7 @@ func runStandalone(cmd *cobra.Command, f *standaloneFlags) error {
 	defer started()
 	stopping := &stopWatch{abandon: abandonStop}
 	defer stopping.cancel()
-	abortOnPanic()
-	createPrivately()
-	spareProcs()
-	machine.FloorHeap()
+	tuneProcess()
 	dir, err := filepath.Abs(f.dir)
 	if err != nil {
 		return fmt.Errorf("--data-dir: %w", err)

@@ -6,12 +6,14 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"runtime"
 	"strconv"
 	"sync"
 	"time"
 
 	"dorisgo/conf"
 	"dorisgo/internal/gossip"
+	"dorisgo/internal/machine"
 	"dorisgo/internal/tcp"
 	"dorisgo/rpc/peer"
 )
@@ -42,26 +44,22 @@ func watchStart(ctx context.Context, abandon func()) (started func()) {
 	})
 }
 
+// tuneProcess prepares this process to run a node.
+func tuneProcess() {
+	abortOnPanic()
+	createPrivately()
+	// Go gets two more threads than there are processors: one waits in an fsync nearly all the time (WAL, raft log),
+	// and Go takes its processor away only after a while.
+	if os.Getenv("GOMAXPROCS") == "" {
+		runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 2)
+	}
+	machine.FloorHeap()
+}
+
 // openPort opens one port of a node. A signal must not look like a port that is taken: the steps
 // after this one heed it.
 func openPort(ports *tcp.Listeners, what, host string, port *conf.Int) net.Listener {
 	return ports.Open(context.Background(), what, host, port.Int())
-}
-
-// openLog makes the logger of a node, and writes the configuration's warnings to it. role is fe,
-// be, or empty for a standalone.
-func openLog(role string, c *conf.Logs, warnings []string) (log *slog.Logger, closeLog func(), err error) {
-	plain, closer, err := newLogger(c)
-	if err != nil {
-		return nil, nil, configError(err)
-	}
-	if log = plain.With("node", role); role == "" {
-		log = slog.New(standaloneLog{plain.Handler()})
-	}
-	for _, w := range warnings {
-		log.Warn(w)
-	}
-	return log, func() { logClose(plain, "the log", closer) }, nil
 }
 
 // peers is a node's side of the connections to other nodes.
