@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -119,11 +118,7 @@ func (l *loop) add(nc net.Conn, next script, reply replyReader) error {
 	if err := nc.SetDeadline(time.Time{}); err != nil {
 		return err
 	}
-	sc, ok := nc.(syscall.Conn)
-	if !ok {
-		return fmt.Errorf("a %T has no descriptor", nc)
-	}
-	raw, err := sc.SyscallConn()
+	raw, err := nc.(*net.TCPConn).SyscallConn()
 	if err != nil {
 		return err
 	}

@@ -131,13 +131,8 @@ func (f *form) read(h map[string]string) error {
 // printable writes control bytes as \x and two digits, since no header can carry
 // them.
 func printable(v string) string {
-	if strings.IndexFunc(v, func(r rune) bool { return r < 0x20 || r == 0x7f }) < 0 {
+	if !strings.ContainsFunc(v, func(r rune) bool { return r < 0x20 || r == 0x7f }) {
 		return v
 	}
-	var b strings.Builder
-	b.WriteString(`\x`)
-	for i := range len(v) {
-		fmt.Fprintf(&b, "%02x", v[i])
-	}
-	return b.String()
+	return fmt.Sprintf(`\x%x`, v)
 }

@@ -338,10 +338,7 @@ func (r *run) attempt(ctx context.Context, c *chunk) (*streamload.Reply, error) 
 
 // pause is the time before an attempt; attempts are counted from 1.
 func (r *run) pause(try int) time.Duration {
-	d := time.Second << min(try-1, 20)
-	if most := r.o.RetryPause; d > most {
-		d = most
-	}
+	d := min(time.Second<<min(try-1, 20), r.o.RetryPause)
 	return d - time.Duration(r.o.Rand()*float64(d)/2)
 }
 

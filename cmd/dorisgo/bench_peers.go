@@ -26,19 +26,10 @@ type peersFlags struct {
 // usualCases is how many of the headlines run unless others are named.
 const usualCases = 6
 
-func headlineNames() (names []string) {
-	for _, h := range bench.Headlines() {
-		names = append(names, h.Name)
-	}
-	return names
-}
-
-func peerNames() (names []string) {
-	for _, p := range bench.Peers {
-		names = append(names, p.Name)
-	}
-	return names
-}
+var (
+	headlineNames = namesOf(bench.Headlines(), func(h bench.Headline) string { return h.Name })
+	peerNames     = namesOf(bench.Peers, func(p *bench.Peer) string { return p.Name })
+)
 
 func benchPeersCommand() *cobra.Command {
 	c := &cobra.Command{
@@ -57,8 +48,8 @@ is not found (mariadbd, postgres, clickhouse-server, victoria-logs, influxd) is 
 	f.Database = benchDatabase
 	p := c.Flags()
 	p.SortFlags = false
-	p.StringSliceVar(&f.cases, "case", headlineNames()[:usualCases], "cases; there are also "+strings.Join(headlineNames()[usualCases:], ", "))
-	p.StringSliceVar(&f.peers, "peer", peerNames(), "peers, or none")
+	p.StringSliceVar(&f.cases, "case", headlineNames[:usualCases], "cases; there are also "+strings.Join(headlineNames[usualCases:], ", "))
+	p.StringSliceVar(&f.peers, "peer", peerNames, "peers, or none")
 	p.StringToStringVar(&f.paths, "program", nil, "peer=path of a program that is not in PATH, or dorisgo=path of another build")
 	p.StringSliceVar(&f.keys, "keys", []string{"rising"}, "orders of the first column: rising, random")
 	p.DurationVar(&f.Duration, "duration", 30*time.Second, "how long each case sends requests")
@@ -89,9 +80,9 @@ is not found (mariadbd, postgres, clickhouse-server, victoria-logs, influxd) is 
 }
 
 func (f *peersFlags) plan() (*bench.Comparison, []bench.Headline, error) {
-	err := errors.Join(among("case", f.cases, headlineNames()...), among("peer", f.peers, append(peerNames(), "none")...), among("keys", f.keys, "rising", "random"))
+	err := errors.Join(among("case", f.cases, headlineNames...), among("peer", f.peers, slices.Concat(peerNames, []string{"none"})...), among("keys", f.keys, "rising", "random"))
 	if len(f.paths) > 0 {
-		err = errors.Join(err, among("program", slices.Sorted(maps.Keys(f.paths)), append(peerNames(), "dorisgo")...))
+		err = errors.Join(err, among("program", slices.Sorted(maps.Keys(f.paths)), slices.Concat(peerNames, []string{"dorisgo"})...))
 	}
 	comparison := &bench.Comparison{Report: bench.Report{Title: "dorisgo and its peers", Unit: "rows"}}
 	for _, p := range bench.Peers {

@@ -246,12 +246,7 @@ type oltpFlags struct {
 	sysbench          bool
 }
 
-func shapeNames() (names []string) {
-	for _, s := range bench.Shapes {
-		names = append(names, s.Name)
-	}
-	return names
-}
+var shapeNames = namesOf(bench.Shapes, func(s bench.Shape) string { return s.Name })
 
 func benchOLTPCommand() *cobra.Command {
 	c := &cobra.Command{
@@ -261,7 +256,7 @@ func benchOLTPCommand() *cobra.Command {
 	}
 	var f oltpFlags
 	p := c.Flags()
-	p.StringSliceVar(&f.shapes, "shape", shapeNames(), "mixes of statements")
+	p.StringSliceVar(&f.shapes, "shape", shapeNames, "mixes of statements")
 	p.IntSliceVar(&f.connections, "connections", nil, "numbers of connections (default: TDSQL-C's for this many cores, at most 900)")
 	p.StringVar(&f.memory, "memory", "1GiB", "memory that the backend may use; a started one gets it as mem_limit")
 	p.IntVar(&f.tables, "tables", 0, "number of tables (default: enough for twice --memory)")
@@ -281,7 +276,7 @@ func (f *oltpFlags) plan([]string) (plan benchPlan, err error) {
 	if f.sysbench {
 		_, err = exec.LookPath("sysbench")
 	}
-	err = errors.Join(err, among("shape", f.shapes, shapeNames()...), atLeast(1, "connections", f.connections...),
+	err = errors.Join(err, among("shape", f.shapes, shapeNames...), atLeast(1, "connections", f.connections...),
 		atLeast(1, "tables", tables), atLeast(bench.RangeRows, "table-size", size))
 	if err != nil {
 		return plan, err
@@ -289,7 +284,7 @@ func (f *oltpFlags) plan([]string) (plan benchPlan, err error) {
 	plan = benchPlan{unit: "queries", sets: memorySets(int64(memory))}
 	plan.title = fmt.Sprintf("OLTP: %d × %s rows, %s", tables, humanize.Comma(int64(size)), humanize.IBytes(uint64(tables*size*bench.OLTPRowBytes)))
 	for _, name := range f.shapes {
-		c := bench.OLTP{Shape: bench.Shapes[slices.Index(shapeNames(), name)], Tables: tables, TableSize: size}
+		c := bench.OLTP{Shape: bench.Shapes[slices.Index(shapeNames, name)], Tables: tables, TableSize: size}
 		connections := f.connections
 		if connections == nil {
 			connections = []int{c.Shape.Connections()}

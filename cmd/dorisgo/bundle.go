@@ -245,10 +245,8 @@ func frontendNode(login client.Address, f admin.Frontend) bundleNode {
 
 // hostOf is the host of an address, which may have no port yet.
 func hostOf(addr string) string {
-	if i := strings.LastIndexByte(addr, ':'); i >= 0 {
-		return addr[:i]
-	}
-	return addr
+	host, _, _ := strings.CutLast(addr, ":")
+	return host
 }
 
 // usualNodes are a frontend and a backend on each machine, at the usual ports: nobody lists

@@ -64,20 +64,22 @@ func found[T any](v T, err error) (any, error) {
 	return v, nil
 }
 
-func frontendNames(ctx context.Context, s *client.Conn) (out []string, err error) {
-	all, err := admin.Frontends(ctx, s)
-	for _, f := range all {
-		out = append(out, f.Address)
+// namesOf has the name of each item.
+func namesOf[T any](items []T, name func(T) string) (all []string) {
+	for _, item := range items {
+		all = append(all, name(item))
 	}
-	return out, err
+	return all
 }
 
-func backendNames(ctx context.Context, s *client.Conn) (out []string, err error) {
+func frontendNames(ctx context.Context, s *client.Conn) ([]string, error) {
+	all, err := admin.Frontends(ctx, s)
+	return namesOf(all, func(f admin.Frontend) string { return f.Address }), err
+}
+
+func backendNames(ctx context.Context, s *client.Conn) ([]string, error) {
 	all, err := admin.Backends(ctx, s)
-	for _, b := range all {
-		out = append(out, b.Address)
-	}
-	return out, err
+	return namesOf(all, func(b admin.Backend) string { return b.Address }), err
 }
 
 // frontendCommands look after the frontends of a running cluster.

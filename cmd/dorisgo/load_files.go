@@ -250,11 +250,7 @@ func (d dryRun) WriteText(to io.Writer) error {
 		for _, name := range slices.Sorted(maps.Keys(f.Headers)) {
 			fmt.Fprintf(w, "header: %s: %s\n", name, strings.ReplaceAll(f.Headers[name], "\t", `\t`))
 		}
-		names := make([]string, len(f.Columns))
-		for i, name := range f.Columns {
-			names[i] = previewCell(name)
-		}
-		fmt.Fprintln(w, strings.Join(names, "\t"))
+		fmt.Fprintln(w, strings.Join(namesOf(f.Columns, previewCell), "\t"))
 		for _, row := range f.Rows {
 			cells := slices.Repeat([]string{"NULL"}, len(row))
 			for i, v := range row {

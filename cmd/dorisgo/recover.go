@@ -80,8 +80,7 @@ type metaMember struct {
 func describe(o *raftfsm.Offline) *stopped {
 	s := &stopped{ID: o.ServerID, Cluster: o.ClusterID, MetaEpoch: o.State.MetaEpoch(), Term: o.Term, Index: o.Index, Members: []metaMember{}, Damage: o.Damage}
 	if !o.At.IsZero() {
-		at := o.At.Format(time.RFC3339)
-		s.Written = &at
+		s.Written = new(o.At.Format(time.RFC3339))
 	}
 	for _, f := range o.State.Frontends() {
 		s.Members = append(s.Members, metaMember{f.ID, f.RPCAddr})
@@ -159,8 +158,7 @@ func recoverFE(o *raftfsm.Offline, accept bool, afterEpoch uint64) (_ any, err e
 	if r.Kept, err = o.Recover(afterEpoch); err != nil {
 		return had, err
 	}
-	epoch := o.State.MetaEpoch()
-	r.NewEpoch = &epoch
+	r.NewEpoch = new(o.State.MetaEpoch())
 	return r, nil
 }
 

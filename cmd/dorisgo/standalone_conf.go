@@ -44,10 +44,7 @@ func knownKey(f *conf.FE, b *conf.BE, set string) error {
 	if f.Has(key) || b.Has(key) {
 		return nil
 	}
-	var keys []string
-	for _, e := range slices.Concat(f.Entries(), b.Entries()) {
-		keys = append(keys, e.Key)
-	}
+	keys := namesOf(slices.Concat(f.Entries(), b.Entries()), func(e conf.Entry) string { return e.Key })
 	return fmt.Errorf("--set %s: no key of fe.conf or be.conf has that name%s", key, spell.Suggest(key, keys))
 }
 
