@@ -10,13 +10,18 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"dorisgo/bench"
 	"dorisgo/internal/retry"
 )
 
 const (
+	// liveRate is how many rows a second arrive beside the last measurement.
+	liveRate = 50_000
 	// compared is how many answers of each panel must agree. No panel is asked less often.
 	compared  = 4
 	panelTime = 2 * time.Second
@@ -27,9 +32,11 @@ const (
 type dashboard struct {
 	name string
 	// titles and times have one entry for each panel, and answers its first answers one after another.
-	titles             []string
-	times              []float64
-	answers            [][][]string
+	titles  []string
+	times   []float64
+	answers [][][]string
+	// live is the time of the first panel beside writes, which reached liveRate rows a second.
+	live, liveRate     float64
 	loadRate, rowBytes float64
 	// rowMicros is the server's CPU time for writing a row.
 	rowMicros float64
@@ -88,7 +95,7 @@ func (t trial) run(ctx context.Context) (*dashboard, error) {
 
 // add measures a panel, whose queries next makes.
 func (d *dashboard) add(ctx context.Context, c *connection, title string, next func() string) error {
-	median, answers, err := c.repeat(ctx, next)
+	median, answers, err := c.repeat(ctx, min(*duration, panelTime), next)
 	d.titles = append(d.titles, title)
 	d.times = append(d.times, median)
 	d.answers = append(d.answers, answers)
@@ -104,16 +111,17 @@ func compareDashboards() *comparison {
 }
 
 func measureDashboard(ctx context.Context, c *connection, d *dashboard) error {
-	if err := c.load(ctx, newFleet(*hosts, !c.csv), d); err != nil {
+	f := newFleet(*hosts, !c.csv)
+	if err := c.load(ctx, f, d); err != nil {
 		return err
 	}
 	for i, p := range panels {
 		v := viewer{c.dialect, rand.New(rand.NewPCG(2, uint64(i))), *hosts}
-		if err := d.add(ctx, c, p.title, func() string { return v.fill(p, *hours*hour) }); err != nil {
+		if err := d.add(ctx, c, p.title, func() string { return v.fill(p, 0, *hours*hour) }); err != nil {
 			return err
 		}
 	}
-	return nil
+	return c.watch(ctx, f, d)
 }
 
 // load fills the table, and leaves the server some time for its merges.
@@ -130,7 +138,7 @@ func (c *connection) load(ctx context.Context, f *fleet, d *dashboard) error {
 		}
 		body = body[:0]
 	}
-	if err := c.awaitRows(ctx, "SELECT count(*) FROM cpu", *hosts*f.reports); err != nil {
+	if err := c.awaitRows(ctx, countReports, *hosts*f.reports); err != nil {
 		return err
 	}
 	rows := float64(*hosts * f.reports)
@@ -150,6 +158,8 @@ func (c *connection) sum(ctx context.Context, sql string, column int) (sum int, 
 	return sum, err
 }
 
+const countReports = "SELECT count(*) FROM cpu"
+
 // awaitRows waits until a query counts all that was written.
 func (c *connection) awaitRows(ctx context.Context, count string, want int) error {
 	deadline := time.Now().Add(patience)
@@ -166,9 +176,9 @@ func (c *connection) awaitRows(ctx context.Context, count string, want int) erro
 }
 
 // repeat asks one query after another. Those of the first half warm up caches and Java's compiler, and do not count.
-func (c *connection) repeat(ctx context.Context, next func() string) (median float64, answers [][]string, _ error) {
+func (c *connection) repeat(ctx context.Context, length time.Duration, next func() string) (median float64, answers [][]string, _ error) {
 	var times []time.Duration
-	for start := time.Now(); len(times) < compared || time.Since(start) < min(*duration, panelTime); {
+	for start := time.Now(); len(times) < compared || time.Since(start) < length; {
 		sql := next()
 		rows, took, err := c.ask(ctx, c, sql)
 		if err := errors.Join(err, ctx.Err()); err != nil {
@@ -181,6 +191,39 @@ func (c *connection) repeat(ctx context.Context, next func() string) (median flo
 	}
 	times = slices.Sorted(slices.Values(times[len(times)/2:]))
 	return times[len(times)/2].Seconds() * 1000, answers, nil
+}
+
+// watch charts the newest hour of a host while the fleet goes on reporting.
+func (c *connection) watch(ctx context.Context, f *fleet, d *dashboard) error {
+	length, pause := *duration, time.Duration(*hosts)*time.Second/liveRate
+	var newest atomic.Int64
+	newest.Store(int64(f.reports * reportEvery))
+	var writer errgroup.Group
+	writer.Go(func() error {
+		var body []byte
+		for start, sent := time.Now(), 1; time.Since(start) < length; sent++ {
+			body = f.appendReport(body[:0])
+			if err := c.write(ctx, body); err != nil {
+				return err
+			}
+			newest.Add(reportEvery)
+			retry.Sleep(ctx, time.Duration(sent)*pause-time.Since(start))
+			d.liveRate = float64(*hosts*sent) / time.Since(start).Seconds()
+		}
+		return nil
+	})
+	v := viewer{c.dialect, rand.New(rand.NewPCG(3, 0)), *hosts}
+	median, _, err := c.repeat(ctx, length, func() string {
+		// Without a pause, most queries would fall into the moments when queries are fast.
+		retry.Sleep(ctx, time.Duration(v.rng.IntN(50))*time.Millisecond)
+		now := int(newest.Load())
+		return v.fill(panels[0], now-hour, now)
+	})
+	if err := errors.Join(err, writer.Wait()); err != nil {
+		return err
+	}
+	d.live = median
+	return c.awaitRows(ctx, countReports, *hosts*f.reports)
 }
 
 // agrees compares each value of the answers.
@@ -251,6 +294,8 @@ func figure(n int) string { return bench.Figure(float64(n)) }
 
 func dashboardTable(all []*dashboard) string {
 	t := newTimeTable(fmt.Sprintf("%s rows of %s hosts, median ms", figure(*hosts**hours*hourlyReports), figure(*hosts)), all)
+	t.add("one host, newest hour, beside writes", func(d *dashboard) float64 { return d.live })
+	t.add("rows/s of those writes", func(d *dashboard) float64 { return d.liveRate })
 	t.add("rows/s of the load, one client", func(d *dashboard) float64 { return d.loadRate })
 	t.add("bytes a row", func(d *dashboard) float64 { return d.rowBytes })
 	return t.text

@@ -123,13 +123,13 @@ type viewer struct {
 	hosts int
 }
 
-// fill makes a panel's next query, which looks at a time before to, in seconds after the first report.
-func (v viewer) fill(p panel, to int) string {
+// fill makes a panel's next query, which looks at a time between two seconds after the first report.
+func (v viewer) fill(p panel, from, to int) string {
 	at := func(second int) string {
 		return time.Unix(firstReport+int64(second), 0).UTC().Format("'" + time.DateTime + "'")
 	}
-	length := min(p.hours*hour, to)
-	from := v.rng.IntN(to - length + 1)
+	length := min(p.hours*hour, to-from)
+	from += v.rng.IntN(to - from - length + 1)
 	return strings.NewReplacer(
 		"$time", v.time, "$minute", v.minute, "$hour", v.hour, "$last", v.last,
 		"$hosts", "hostname IN ("+each("'host_%d'", v.rng.Perm(v.hosts)[:p.hosts])+")",

@@ -66,7 +66,7 @@ func startClickHouse(ctx context.Context, s *bench.Server, installed string) err
 	return s.Serve(ctx, syscall.SIGKILL, ready, filepath.Join(installed, "bin", "python"), "-c", clickHouseServer, port)
 }
 
-// connection is a client of a running source. Several goroutines may write at once.
+// connection is a client of a running source. One goroutine may write while another asks.
 type connection struct {
 	*source
 	server *bench.Server
