@@ -38,7 +38,7 @@ func (c *Cluster) openPinned(t testing.TB, tableID, backendID int64, name string
 	if i < 0 {
 		t.Fatalf("backend %d is down", backendID)
 	}
-	return c.BEs[i].Node.Pins.Open(t.Context(), s3serve.Path{Table: tableID, Name: name})
+	return c.BEs[i].Node.Pins.Open(t.Context(), s3serve.Path{Node: s3serve.BackendNode(backendID), Table: tableID, Name: name})
 }
 
 // positionField is the field id of the positions in Iceberg's delete files.
