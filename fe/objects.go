@@ -17,7 +17,7 @@ type objects struct{ n *Node }
 // Open implements s3serve.Store. A path names a node by its id, and only the catalog says where that is.
 func (o objects) Open(ctx context.Context, p s3serve.Path) (s3serve.Object, error) {
 	if p.Node == s3serve.FrontendNode(o.n.Raft.ID()) {
-		return ownObjects{o.n}.Open(ctx, p)
+		return ownObjects(o).Open(ctx, p)
 	}
 	be, fe := o.owner(p)
 	if be == nil && fe == nil { // it may have joined a moment ago

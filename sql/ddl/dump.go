@@ -236,7 +236,7 @@ func (b *builder) dropUnfitKey() error {
 	for _, name := range key.Columns {
 		switch i := b.index(name); {
 		case i < 0:
-		case keyTypeError(&b.t.Columns[i]) != nil || b.c.Columns[i].Generated:
+		case !canBeKey(&b.t.Columns[i]) || b.c.Columns[i].Generated:
 			b.lose(name, "it cannot be a key, so the PRIMARY KEY is left out")
 			drop()
 			return nil
@@ -247,6 +247,8 @@ func (b *builder) dropUnfitKey() error {
 	}
 	return nil
 }
+
+func canBeKey(c *meta.Column) bool { return keyTypeError(c) == nil }
 
 // dumpSigns are those that a dump's table may have anywhere in its name. None is a quote, or divides a path.
 const dumpSigns = " $#.@+&()"
