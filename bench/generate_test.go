@@ -82,3 +82,12 @@ func TestEncodings(t *testing.T) {
 		}
 	}
 }
+
+func TestTableByColumns(t *testing.T) {
+	if table, err := TableByColumns(16); err != nil || table != Tables[1] {
+		t.Errorf("%v, %v", table, err)
+	}
+	if _, err := TableByColumns(4); err == nil || !strings.Contains(err.Error(), "choose 3 or 16 or 5") {
+		t.Errorf("%v", err)
+	}
+}

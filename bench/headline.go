@@ -34,28 +34,28 @@ func Headlines() []Headline {
 		return Ingest{Table: t, Format: Prepared, Mode: Async, Interval: time.Second, Rows: rows, Connections: connections}
 	}
 	load := func(bytes, connections int) Ingest {
-		return Ingest{Table: WebLog, Format: JSON, Mode: Async, Interval: time.Second, Rows: 1, Bytes: bytes, Connections: connections}
+		return Ingest{Table: Tables[2], Format: JSON, Mode: Async, Interval: time.Second, Rows: 1, Bytes: bytes, Connections: connections}
 	}
 	lines := func(rows, connections int) Ingest {
 		return Ingest{Table: cpuOnly, Format: influxLines, Mode: Async, Rows: rows, Connections: connections}
 	}
-	visible := func(mode string, rows, connections int) Ingest { return insert(Lineitem, rows, connections).In(mode) }
-	unique, many := insert(Lineitem, 100, 32), visible(Sync, 1, 300)
+	visible := func(mode string, rows, connections int) Ingest { return insert(Tables[1], rows, connections).In(mode) }
+	unique, many := insert(Tables[1], 100, 32), visible(Sync, 1, 300)
 	unique.Unique, many.Tables, many.Pace = true, 300, time.Second
 	rowStore, partial := unique, unique.In(Off) // partial updates use no group commit
 	rowStore.RowStore, partial.Partial = true, true
-	watched := insert(Lineitem, 1, 1)
+	watched := insert(Tables[1], 1, 1)
 	watched.Interval, watched.Reader = AutoInterval, true
 	calls := visible(Off, 100, 32)
 	calls.Format = withCall
 	return []Headline{
-		{"insert-1", "INSERT, 1 row", inserts, insert(Lineitem, 1, 32)},
-		{"insert-100", "INSERT, 100 rows", inserts, insert(Lineitem, 100, 32)},
+		{"insert-1", "INSERT, 1 row", inserts, insert(Tables[1], 1, 32)},
+		{"insert-100", "INSERT, 100 rows", inserts, insert(Tables[1], 100, 32)},
 		{"load-1", "Stream Load, 1 JSON row", loads, load(0, 32)},
 		{"load-10kb", "Stream Load, 10 kB", loads, load(10_000, 32)},
 		{"load-1mb", "Stream Load, 1 MB", loads, load(1_000_000, 10)},
-		{"read", "read by key", reads, insert(Scores, 1000, 64)},
-		{"insert-1-alone", "INSERT, 1 row", inserts, insert(Lineitem, 1, 1)},
+		{"read", "read by key", reads, insert(Tables[0], 1000, 64)},
+		{"insert-1-alone", "INSERT, 1 row", inserts, insert(Tables[1], 1, 1)},
 		{"unique-100", "INSERT into a UNIQUE table, 100 rows", upserts, unique},
 		{"sync-1-alone", "sync INSERT, 1 row", inserts, visible(Sync, 1, 1)},
 		{"sync-1", "sync INSERT, 1 row", inserts, visible(Sync, 1, 32)},

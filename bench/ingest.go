@@ -53,6 +53,9 @@ func (c Ingest) names() (test, variant string) {
 	if c.Unique {
 		test += ", unique"
 	}
+	if c.RandomKeys {
+		test += ", random keys"
+	}
 	if c.Tokens {
 		test += ", tokens"
 	}

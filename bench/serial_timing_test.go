@@ -78,7 +78,8 @@ type lineitem struct {
 }
 
 func newLineitem(b *testing.B, unique, randomKeys bool) *lineitem {
-	t := Lineitem
+	t, err := TableByColumns(16)
+	succeed(b, err)
 	create, err := ddl.Parse(t.createDoris("t", model{unique: unique}, 1, 1))
 	succeed(b, err)
 	l := &lineitem{b: b, source: &pool{g: NewGenerator(t, 1), size: poolRows, random: randomKeys}}

@@ -21,16 +21,19 @@ func (c OLTP) sysbench(ctx context.Context, s *session, r *Result) error {
 	} else if !c.Shape.points {
 		test = "oltp_write_only"
 	}
-	host, port, _ := net.SplitHostPort(s.Login.Addr) // the session has logged in there
-	if host == "localhost" {                         // which the MySQL library takes for its default socket
-		host = "127.0.0.1"
-	}
 	args := []string{
-		test, "--config-file=/dev/stdin", "--db-driver=mysql",
-		"--mysql-host=" + host, "--mysql-port=" + port, "--mysql-user=" + s.Login.User, "--mysql-db=" + s.Database,
+		test, "--config-file=/dev/stdin", "--db-driver=mysql", "--mysql-user=" + s.Login.User, "--mysql-db=" + s.Database,
 		fmt.Sprint("--tables=", c.Tables), fmt.Sprint("--table_size=", c.TableSize), fmt.Sprint("--threads=", c.Connections),
 		fmt.Sprint("--range_selects=", c.Shape.ranges), fmt.Sprint("--skip_trx=", !c.Shape.writes),
 		fmt.Sprint("--time=", int(math.Ceil(s.Duration.Seconds()))), "--rand-type=uniform", "--histogram=on",
+	}
+	if host, port, err := net.SplitHostPort(s.Login.Addr); err == nil {
+		if host == "localhost" { // which the MySQL library takes for its default socket
+			host = "127.0.0.1"
+		}
+		args = append(args, "--mysql-host="+host, "--mysql-port="+port)
+	} else {
+		args = append(args, "--mysql-socket="+s.Login.Addr)
 	}
 	s.quiesce(ctx)
 	bounded, cancel := context.WithTimeout(ctx, s.Duration+s.Timeout)

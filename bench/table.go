@@ -2,6 +2,7 @@ package bench
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -32,12 +33,12 @@ type Table struct {
 	fill    func(*Generator, Row)
 }
 
-// The tables that can be measured.
-var (
-	Scores = &Table{"int, varchar, int", 1, []column{
+// Tables are the tables that can be measured.
+var Tables = []*Table{
+	{"int, varchar, int", 1, []column{
 		{"id", "INT NOT NULL", kindInt}, {"name", "VARCHAR(50) NULL", kindText}, {"score", "INT NULL", kindInt},
-	}, (*Generator).small}
-	Lineitem = &Table{"lineitem", 4, []column{
+	}, (*Generator).small},
+	{"lineitem", 4, []column{
 		{"l_orderkey", "INT NOT NULL", kindInt}, {"l_partkey", "INT NOT NULL", kindInt},
 		{"l_suppkey", "INT NOT NULL", kindInt}, {"l_linenumber", "INT NOT NULL", kindInt},
 		{"l_quantity", "DECIMAL(15,2) NOT NULL", kindDecimal}, {"l_extendedprice", "DECIMAL(15,2) NOT NULL", kindDecimal},
@@ -46,13 +47,24 @@ var (
 		{"l_shipdate", "DATE NOT NULL", kindDate}, {"l_commitdate", "DATE NOT NULL", kindDate}, {"l_receiptdate", "DATE NOT NULL", kindDate},
 		{"l_shipinstruct", "CHAR(25) NOT NULL", kindText}, {"l_shipmode", "CHAR(10) NOT NULL", kindText},
 		{"l_comment", "VARCHAR(44) NOT NULL", kindText},
-	}, (*Generator).lineitem}
-	WebLog = &Table{"web log", 1, []column{
+	}, (*Generator).lineitem},
+	{"web log", 1, []column{
 		{"ts", "INT NOT NULL", kindInt}, {"clientip", "VARCHAR(20) NULL", kindText}, {"request", "VARCHAR(500) NULL", kindText},
 		{"status", "INT NULL", kindInt}, {"size", "INT NULL", kindInt},
-	}, (*Generator).weblog}
-	Tables = []*Table{Scores, Lineitem, WebLog}
-)
+	}, (*Generator).weblog},
+}
+
+// TableByColumns returns the table with n columns.
+func TableByColumns(n int) (*Table, error) {
+	var have []string
+	for _, t := range Tables {
+		if len(t.columns) == n {
+			return t, nil
+		}
+		have = append(have, strconv.Itoa(len(t.columns)))
+	}
+	return nil, fmt.Errorf("there is no table with %d columns, choose %s", n, strings.Join(have, " or "))
+}
 
 // Columns is the number of columns.
 func (t *Table) Columns() int { return len(t.columns) }

@@ -110,13 +110,19 @@ type ReadOwnWrites struct {
 	// ByKey takes a UNIQUE KEY table with a row store; a DUPLICATE KEY one needs a query.
 	ByKey       bool
 	Connections int
+	// Pause follows each SELECT.
+	Pause time.Duration
 }
 
 func (c ReadOwnWrites) names() (test, variant string) {
+	test, variant = "query", connections(c.Connections)
 	if c.ByKey {
-		return "by key", connections(c.Connections)
+		test = "by key"
 	}
-	return "query", connections(c.Connections)
+	if c.Pause > 0 {
+		variant += fmt.Sprint(", pauses of ", c.Pause)
+	}
+	return test, variant
 }
 
 func (c ReadOwnWrites) run(ctx context.Context, s *session, r *Result) error {
@@ -136,6 +142,7 @@ func (c ReadOwnWrites) run(ctx context.Context, s *session, r *Result) error {
 			p.add(1, from, time.Now())
 			r.expect("the number of rows that a read finds after its write", int64(len(rows)), 1, 1)
 			mu.Unlock()
+			time.Sleep(c.Pause)
 			return time.Since(p.start) < p.limit, nil
 		})
 		p.elapsed = time.Since(p.start)
@@ -180,7 +187,7 @@ func (s *session) paced(ctx context.Context, r *Result, m model, n int, settings
 		return errors.New("this benchmark is about group commit, which MySQL does not have")
 	}
 	name := scratchName()
-	if err := s.create(name, Scores, m, false); err != nil {
+	if err := s.create(name, Tables[0], m, false); err != nil {
 		return err
 	}
 	w := &rowWriters{path: s.path(name)}

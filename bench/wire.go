@@ -17,7 +17,7 @@ import (
 
 // Login is a MySQL endpoint and who logs in there.
 type Login struct {
-	// Addr is host:port.
+	// Addr is host:port, or the path of a Unix socket.
 	Addr           string
 	User, Password string
 }
@@ -63,7 +63,11 @@ func newConn(nc net.Conn) *Conn { return &Conn{nc: nc, r: bufio.NewReader(nc), t
 
 // Dial connects and logs in with the native password.
 func Dial(ctx context.Context, l Login) (*Conn, error) {
-	nc, err := (&net.Dialer{Timeout: setupTimeout}).DialContext(ctx, "tcp", l.Addr)
+	network := "tcp"
+	if strings.Contains(l.Addr, "/") {
+		network = "unix"
+	}
+	nc, err := (&net.Dialer{Timeout: setupTimeout}).DialContext(ctx, network, l.Addr)
 	if err != nil {
 		return nil, err
 	}

@@ -21,7 +21,6 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
-	"dorisgo/bench"
 	"dorisgo/internal/audit"
 )
 
@@ -36,7 +35,7 @@ func auditFile(t testing.TB, loadsPerSecond int) (*audit.Log, string) {
 func TestAudit(t *testing.T) {
 	t.Parallel()
 	log, path := auditFile(t, 100)
-	s := serve(t, bench.Scores, "DUPLICATE", "", func(c *Config) { c.Audit, c.Flight = log, true })
+	s, _ := serve(t, 3, "DUPLICATE", "", func(c *Config) { c.Audit, c.Flight = log, true })
 	root := dialMySQL(t, s)
 	root.query("CREATE TABLE d.n (n INT)")
 	for _, user := range []string{"ann", "bob", "cy"} {

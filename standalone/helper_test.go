@@ -46,14 +46,16 @@ func start(t testing.TB, settings []string, tunes ...func(*Config)) *Standalone 
 
 // serve starts a server with the table d.t, whose key is its first column. Its groups are
 // sealed by size, so that a slow machine makes the same ones.
-func serve(t testing.TB, table *bench.Table, keys, properties string, tunes ...func(*Config)) *Standalone {
+func serve(t testing.TB, columns int, keys, properties string, tunes ...func(*Config)) (*Standalone, *bench.Table) {
 	s := start(t, nil, tunes...)
+	table, err := bench.TableByColumns(columns)
+	must(t, err)
 	key, _, _ := strings.Cut(table.Definitions(), " ")
 	c := dialMySQL(t, s)
 	c.query("CREATE DATABASE d")
 	c.query(fmt.Sprintf(`CREATE TABLE d.t (%s) %s KEY(%s) DISTRIBUTED BY HASH(%[3]s) BUCKETS 1 `+
 		`PROPERTIES ("replication_num" = "1", "group_commit_data_bytes" = "8388608"%s)`, table.Definitions(), keys, key, properties))
-	return s
+	return s, table
 }
 
 // client is a connection that speaks just enough of MySQL's protocol, or of HTTP.

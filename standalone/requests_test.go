@@ -7,13 +7,11 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"dorisgo/bench"
 )
 
 // A connection keeps the setup of its loads, and none of it outlives what it was made of.
 func TestLoadsOfOneConnectionFollowTheCluster(t *testing.T) {
-	s := serve(t, bench.Scores, "DUPLICATE", "")
+	s, _ := serve(t, 3, "DUPLICATE", "")
 	root, c := dialMySQL(t, s), dial(t, s.Ports.BEHTTP)
 	send := func(method, path, user, password, body string) string {
 		req, err := http.NewRequest(method, "http://localhost"+path, strings.NewReader(body))

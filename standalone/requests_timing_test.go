@@ -26,8 +26,7 @@ const connections = 32
 func BenchmarkInsert(b *testing.B) {
 	for _, rows := range []int{1, 100} {
 		b.Run(fmt.Sprintf("rows=%d", rows), func(b *testing.B) {
-			table := bench.Lineitem
-			s := serve(b, table, "DUPLICATE", "")
+			s, table := serve(b, 16, "DUPLICATE", "")
 			var csv strings.Builder
 			must(b, bench.NewGenerator(table, 1).WriteCSV(&csv, rows))
 			types, values := parameters(b, table, csv.String())
@@ -46,8 +45,7 @@ func BenchmarkInsert(b *testing.B) {
 func BenchmarkStreamLoad(b *testing.B) {
 	for _, rows := range []int{1, 85, 8500} {
 		b.Run(fmt.Sprintf("rows=%d", rows), func(b *testing.B) {
-			table := bench.WebLog
-			s := serve(b, table, "DUPLICATE", "")
+			s, table := serve(b, 5, "DUPLICATE", "")
 			measureStreamLoads(b, s, table, rows)
 		})
 	}
@@ -68,8 +66,7 @@ func measureStreamLoads(b *testing.B, s *Standalone, table *bench.Table, rows in
 func BenchmarkAudit(b *testing.B) {
 	for _, rate := range []int{0, 100, 1_000_000} {
 		b.Run(fmt.Sprintf("lines_per_second=%d", rate), func(b *testing.B) {
-			table := bench.WebLog
-			s := serve(b, table, "DUPLICATE", "", func(c *Config) {
+			s, table := serve(b, 5, "DUPLICATE", "", func(c *Config) {
 				if rate > 0 {
 					log, _ := auditFile(b, rate)
 					b.Cleanup(func() { must(b, log.Close()) })
@@ -83,7 +80,7 @@ func BenchmarkAudit(b *testing.B) {
 
 // BenchmarkInflux sends one Influx line in each request.
 func BenchmarkInflux(b *testing.B) {
-	s := serve(b, bench.Scores, "DUPLICATE", "")
+	s, _ := serve(b, 3, "DUPLICATE", "")
 	const line = "cpu,host=a,region=eu usage=0.5,cores=8i"
 	request := fmt.Appendf(nil, "POST /write?db=d HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic cm9vdDo=\r\n"+
 		"Content-Length: %d\r\n\r\n%s", len(line), line)
@@ -97,8 +94,7 @@ func BenchmarkInflux(b *testing.B) {
 // BenchmarkChunkedLoad sends one row after the other in async_mode and in chunks, as Flink does.
 // Its time is how long a writer waits, though the table's interval is 10 s.
 func BenchmarkChunkedLoad(b *testing.B) {
-	table := bench.WebLog
-	s := serve(b, table, "DUPLICATE", "")
+	s, table := serve(b, 5, "DUPLICATE", "")
 	var body bytes.Buffer
 	must(b, bench.NewGenerator(table, 1).WriteJSON(&body, 1))
 	request := fmt.Appendf(nil, "PUT /api/d/t/_stream_load HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic cm9vdDo=\r\n"+
@@ -112,7 +108,7 @@ func BenchmarkChunkedLoad(b *testing.B) {
 // BenchmarkReadByKey executes a prepared SELECT of one row from a row store.
 func BenchmarkReadByKey(b *testing.B) {
 	const keys = 10_000
-	s := serve(b, bench.Scores, "UNIQUE", `, "store_row_column" = "true"`)
+	s, _ := serve(b, 3, "UNIQUE", `, "store_row_column" = "true"`)
 	rows := make([]string, keys)
 	for i := range rows {
 		rows[i] = fmt.Sprintf("(%d, 'name %d', %d)", i, i, i%100)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -8,7 +9,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
@@ -21,7 +21,7 @@ import (
 // benchCommand is `dorisgo bench`.
 func benchCommand() *cobra.Command {
 	c := &cobra.Command{Use: "bench", Short: "Repeat published benchmarks"}
-	c.AddCommand(benchPeersCommand(), benchStreamLoadCommand(), benchInsertCommand(), benchKVCommand(), benchOLTPCommand(), benchVisibleCommand(), benchReadOwnWritesCommand())
+	c.AddCommand(benchPeersCommand(), benchStreamLoadCommand(), benchInsertCommand(), benchKVCommand(), benchOLTPCommand(), benchVisibleCommand(), benchReadOwnWritesCommand(), benchRowsCommand())
 	return c
 }
 
@@ -30,12 +30,12 @@ const benchDatabase = "dorisgo_bench"
 // benchFlags are what all benchmarks have in common.
 type benchFlags struct {
 	bench.Options
-	ours                bench.Target
+	ours, theirs        bench.Target
 	frontends, backends int
 	sets                []string
 	dir, profile        string
 	quiet               bool
-	// mariaDB starts one to measure beside ours.
+	// mariaDB starts one as theirs.
 	mariaDB bool
 }
 
@@ -58,7 +58,11 @@ func benchmark(c *cobra.Command, plan func(args []string) (benchPlan, error)) (*
 	p.IntSliceVar(&f.ours.PIDs, "server-pid", nil, "its processes, if they run here, for the rate per core")
 	p.StringSliceVar(&f.ours.Metrics, "server-metrics", nil, "the HTTP host:port of each of its processes, for files, bytes on disk and allocations")
 	p.StringVar(&f.Database, "database", benchDatabase, "database for the tables")
-	p.BoolVar(&f.mariaDB, "compare-mariadb", false, "start the installed MariaDB in a temporary directory, and measure it in alternation; it gets Stream Loads as INSERTs")
+	p.BoolVar(&f.mariaDB, "compare-mariadb", false, "start the installed MariaDB in a temporary directory, and measure it as --compare-mysql does")
+	p.StringVar(&f.theirs.Login.Addr, "compare-mysql", "", "host:port or Unix socket of a MySQL server to measure in alternation; it gets Stream Loads as INSERTs")
+	p.StringVar(&f.theirs.Login.User, "compare-user", "root", "its user; the password is the environment variable COMPARE_PASSWORD")
+	p.StringVar(&f.theirs.Name, "compare-name", "MySQL", "its name in the report")
+	p.IntSliceVar(&f.theirs.PIDs, "compare-pid", nil, "its processes, if they run here")
 	f.addCommon(c)
 	return output.Result(c, func(cmd *cobra.Command, args []string) (any, error) {
 		plan, err := plan(args)
@@ -120,19 +124,25 @@ func (f *benchFlags) check(cmd *cobra.Command) error {
 		return errors.New("--backends and --set are for a server that is started here, not for one at --addr")
 	case given("frontends") && (f.backends == 0 || f.frontends < 1 || f.frontends > 5):
 		return errors.New("--frontends takes 1 to 5, and needs --backends")
-	case !running && slices.ContainsFunc([]string{"http", "user", "server-pid", "server-metrics"}, given):
-		return errors.New("--http, --user, --server-pid and --server-metrics need --addr")
+	case !running && (given("http") || given("user") || given("server-pid")):
+		return errors.New("--http, --user and --server-pid need --addr")
+	case !running && given("server-metrics"):
+		return errors.New("--server-metrics needs --addr")
+	case f.mariaDB && given("compare-mysql"):
+		return errors.New("give --compare-mariadb or --compare-mysql, not both")
 	case f.IdleWait < 0 || f.WatchEvery < 0:
 		return errors.New("--idle-wait and --watch must not be negative")
 	case given("duration") && f.Duration <= 0 || f.Timeout <= 0 || f.Warmup < 0 || f.backends < 0:
 		return errors.New("--duration and --timeout must be positive, --warmup and --backends not negative")
+	case f.theirs.Name == f.ours.Name:
+		return errors.New("--compare-name must differ from " + f.ours.Name)
 	}
 	return errors.Join(atLeast(1, "rounds", f.Rounds), atLeast(1, "buckets", f.Buckets), atLeast(1, "replicas", f.Replicas))
 }
 
 func (f *benchFlags) run(ctx context.Context, plan benchPlan, log io.Writer) (_ []*bench.Result, err error) {
-	ours := f.ours
-	ours.Login.Password = envPassword()
+	ours, theirs := f.ours, f.theirs
+	ours.Login.Password, theirs.Login.Password = envPassword(), os.Getenv("COMPARE_PASSWORD")
 	if ours.Login.Addr == "" {
 		var s *bench.Server
 		if s, err = startBinary(ctx, "", f.frontends, f.backends, append(plan.sets, f.sets...)); err != nil {
@@ -146,14 +156,17 @@ func (f *benchFlags) run(ctx context.Context, plan benchPlan, log io.Writer) (_ 
 		return nil, usageError{fmt.Errorf("--addr: %w", err)}
 	}
 	ours.HTTP = cmp.Or(ours.HTTP, net.JoinHostPort(host, "8030"))
-	targets := []bench.Target{ours}
 	if f.mariaDB {
 		var s *bench.Server
 		if s, err = startMariaDB(ctx, f.sets); err != nil {
 			return nil, err
 		}
 		defer func() { err = errors.Join(err, s.Stop()) }()
-		targets = append(targets, s.Target)
+		theirs = s.Target
+	}
+	targets := []bench.Target{ours}
+	if theirs.Login.Addr != "" {
+		targets = append(targets, theirs)
 	}
 	o := f.options(log)
 	defer o.Progress("", false)
@@ -209,4 +222,31 @@ func progressLine(w io.Writer) func(line string, done bool) {
 			fmt.Fprintln(w, line)
 		}
 	}
+}
+
+func benchRowsCommand() *cobra.Command {
+	var format *output.Format
+	var columns, rows int
+	var seed uint64
+	c := &cobra.Command{
+		Use: "rows", Short: "Print the rows that bench sends, as CSV with commas or as JSON lines", Args: cobra.NoArgs,
+		Example: "  dorisgo bench rows --rows 1000000 > rows.csv",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			t, err := bench.TableByColumns(columns)
+			if err != nil {
+				return usageError{fmt.Errorf("--table-columns: %w", err)}
+			}
+			w := bufio.NewWriter(cmd.OutOrStdout())
+			write := (*bench.Generator).WriteCSV
+			if format.String() == "json" {
+				write = (*bench.Generator).WriteJSON
+			}
+			return errors.Join(write(bench.NewGenerator(t, seed), w, rows), w.Flush())
+		},
+	}
+	format = output.OneOf(c, "csv", "json")
+	c.Flags().IntVar(&columns, "table-columns", 3, "3, 5 or 16")
+	c.Flags().IntVar(&rows, "rows", 1000, "number of rows")
+	c.Flags().Uint64Var(&seed, "seed", 1, "seed of the rows")
+	return c
 }

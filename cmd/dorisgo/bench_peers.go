@@ -51,7 +51,7 @@ is not found (mariadbd, postgres, clickhouse-server, victoria-logs, influxd) is 
 	p.StringSliceVar(&f.cases, "case", headlineNames[:usualCases], "cases; there are also "+strings.Join(headlineNames[usualCases:], ", "))
 	p.StringSliceVar(&f.peers, "peer", peerNames, "peers, or none")
 	p.StringToStringVar(&f.paths, "program", nil, "peer=path of a program that is not in PATH, or dorisgo=path of another build")
-	p.StringSliceVar(&f.keys, "keys", []string{"rising"}, "orders of the first column: rising, random")
+	addKeys(c, &f.keys)
 	p.DurationVar(&f.Duration, "duration", 30*time.Second, "how long each case sends requests")
 	p.DurationVar(&f.Warmup, "warmup", time.Second, "unmeasured time before that")
 	p.BoolVar(&f.Soak, "soak", false, "run a SELECT beside dorisgo's writers, and show rate, waits, memory and files for each tenth of the time, or each --watch")
@@ -80,7 +80,7 @@ is not found (mariadbd, postgres, clickhouse-server, victoria-logs, influxd) is 
 }
 
 func (f *peersFlags) plan() (*bench.Comparison, []bench.Headline, error) {
-	err := errors.Join(among("case", f.cases, headlineNames...), among("peer", f.peers, slices.Concat(peerNames, []string{"none"})...), among("keys", f.keys, "rising", "random"))
+	err := errors.Join(among("case", f.cases, headlineNames...), among("peer", f.peers, slices.Concat(peerNames, []string{"none"})...), checkKeys(f.keys))
 	if len(f.paths) > 0 {
 		err = errors.Join(err, among("program", slices.Sorted(maps.Keys(f.paths)), slices.Concat(peerNames, []string{"dorisgo"})...))
 	}

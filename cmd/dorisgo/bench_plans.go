@@ -44,13 +44,19 @@ func vary[T any](cases []bench.Ingest, values []T, set func(*bench.Ingest, T)) (
 
 // ingestFlags are what stream-load and insert share. Lists multiply.
 type ingestFlags struct {
-	table                  *bench.Table
 	modes, formats, models []string
-	intervals              []string
+	intervals, keys        []string
 	connections, walCopies []int
 	rows, bytes, pipelines []int
+	columns                int
 	tokens                 []bool
 }
+
+func addKeys(c *cobra.Command, keys *[]string) {
+	c.Flags().StringSliceVar(keys, "keys", []string{"rising"}, "orders of the first column: rising, random")
+}
+
+func checkKeys(keys []string) error { return among("keys", keys, "rising", "random") }
 
 func (f *ingestFlags) add(c *cobra.Command) {
 	p := c.Flags()
@@ -59,12 +65,15 @@ func (f *ingestFlags) add(c *cobra.Command) {
 	p.StringSliceVar(&f.intervals, "interval-ms", nil, "values of group_commit_interval_ms, or auto (default 10 for sync, 1000 for async)")
 	p.BoolSliceVar(&f.tokens, "tokens", []bool{false}, "whether each load has a group_commit_token: false, true")
 	p.IntSliceVar(&f.walCopies, "wal-replicas", nil, "values of group_commit_wal_replicas: 1, 2 (default: that of a table with --replicas)")
+	addKeys(c, &f.keys)
+	p.IntVar(&f.columns, "table-columns", f.columns, "3: (int, varchar, int); 5: a web log like httplogs; 16: like TPC-H's lineitem")
 }
 
 func (f *ingestFlags) plan(how string) (benchPlan, error) {
-	given, err := parseIntervals(f.intervals)
+	table, err := bench.TableByColumns(f.columns)
+	given, badInterval := parseIntervals(f.intervals)
 	err = errors.Join(err, among("mode", f.modes, bench.Async, bench.Sync, bench.Off),
-		atLeast(1, "connections", f.connections...), atLeast(1, "wal-replicas", f.walCopies...))
+		atLeast(1, "connections", f.connections...), atLeast(1, "wal-replicas", f.walCopies...), badInterval, checkKeys(f.keys))
 	if err != nil {
 		return benchPlan{}, err
 	}
@@ -76,11 +85,12 @@ func (f *ingestFlags) plan(how string) (benchPlan, error) {
 			intervals = []time.Duration{map[string]time.Duration{bench.Async: time.Second, bench.Sync: 10 * time.Millisecond}[mode]}
 		}
 		for _, interval := range intervals {
-			cases = append(cases, bench.Ingest{Table: f.table, Mode: mode, Interval: interval})
+			cases = append(cases, bench.Ingest{Table: table, Mode: mode, Interval: interval})
 		}
 	}
 	cases = vary(cases, f.formats, func(c *bench.Ingest, v string) { c.Format = bench.Format(v) })
 	cases = vary(cases, f.models, func(c *bench.Ingest, v string) { c.Unique = v == "unique" })
+	cases = vary(cases, f.keys, func(c *bench.Ingest, v string) { c.RandomKeys = v == "random" })
 	cases = vary(cases, f.tokens, func(c *bench.Ingest, v bool) { c.Tokens = v })
 	cases = append(
 		vary(cases, f.rows, func(c *bench.Ingest, n int) { c.Rows = n }),
@@ -92,7 +102,7 @@ func (f *ingestFlags) plan(how string) (benchPlan, error) {
 	if len(f.walCopies) > 0 { // last, so that what is compared runs back to back
 		cases = vary(cases, f.walCopies, func(c *bench.Ingest, n int) { c.WALReplicas = n })
 	}
-	plan := benchPlan{title: how + ": " + f.table.Name, unit: "rows"}
+	plan := benchPlan{title: how + ": " + table.Name, unit: "rows"}
 	for _, c := range cases {
 		plan.cases = append(plan.cases, c)
 	}
@@ -105,7 +115,7 @@ func benchStreamLoadCommand() *cobra.Command {
 		Example: `  dorisgo bench stream-load
   dorisgo bench stream-load --addr db1:9030 --size 1MB --connections 10 --mode async,off`,
 	}
-	f := ingestFlags{modes: []string{bench.Async, bench.Sync, bench.Off}, models: []string{"duplicate"}, connections: []int{10, 30}, table: bench.WebLog}
+	f := ingestFlags{modes: []string{bench.Async, bench.Sync, bench.Off}, models: []string{"duplicate"}, connections: []int{10, 30}, columns: 5}
 	sizes := c.Flags().StringSlice("size", []string{"10KB", "100KB", "500KB", "1MB", "10MB"}, "sizes of a load; it has at least one row")
 	c.Flags().StringSliceVar(&f.formats, "format", []string{"json"}, "formats: json, csv")
 	f.add(c)
@@ -127,17 +137,20 @@ func benchInsertCommand() *cobra.Command {
 		Use: "insert", Short: "Measure INSERTs into TPC-H's lineitem by rows, connections, mode and interval", Args: cobra.NoArgs,
 		Example: `  dorisgo bench insert
   dorisgo bench insert --mode sync --interval-ms 10,20,50,100 --rows 1 --connections 30,100,500
-  dorisgo bench insert --mode async --rows 1 --connections 32 --model duplicate,unique --compare-mariadb`,
+  dorisgo bench insert --mode async --rows 1 --connections 32 --model duplicate,unique --compare-mysql 127.0.0.1:3306`,
 	}
-	f := ingestFlags{modes: []string{bench.Async, bench.Sync}, connections: []int{10, 30, 100, 500}, table: bench.Lineitem}
+	f := ingestFlags{modes: []string{bench.Async, bench.Sync}, connections: []int{10, 30, 100, 500}, columns: 16}
 	c.Flags().IntSliceVar(&f.rows, "rows", []int{1, 100, 1000}, "numbers of rows in an INSERT")
 	c.Flags().IntSliceVar(&f.pipelines, "pipeline", []int{1}, "numbers of INSERTs that a connection sends before it reads a reply")
 	c.Flags().StringSliceVar(&f.formats, "format", []string{"prepared"}, "kinds of statement: prepared, text")
 	c.Flags().StringSliceVar(&f.models, "model", []string{"duplicate"}, "kinds of table: duplicate, or unique, where every second row replaces an earlier one")
 	f.add(c)
 	return timed(benchmark(c, func([]string) (benchPlan, error) {
-		if slices.Contains(f.formats, "prepared") && slices.Max(f.rows)*f.table.Columns() > 65535 {
+		if slices.Contains(f.formats, "prepared") && slices.Max(f.rows)*f.columns > 65535 {
 			return benchPlan{}, errors.New("a prepared statement has at most 65535 parameters: take fewer --rows, or --format text")
+		}
+		if slices.Contains(f.models, "unique") && f.columns == 5 {
+			return benchPlan{}, errors.New("--model unique: the web log has no unique key")
 		}
 		plan, err := f.plan("INSERT")
 		return plan, errors.Join(err, atLeast(1, "rows", f.rows...), atLeast(1, "pipeline", f.pipelines...),

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -55,18 +56,25 @@ func benchReadOwnWritesCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "read-own-writes", Short: "Measure a SELECT of the row that its session has just inserted in async mode", Args: cobra.NoArgs,
 		Example: `  dorisgo bench read-own-writes
-  dorisgo bench read-own-writes --read key --connections 1,500`,
+  dorisgo bench read-own-writes --read key --connections 1,500 --pause 50ms`,
 	}
 	p := c.Flags()
 	reads := p.StringSlice("read", []string{"key", "query"}, "key: in a UNIQUE KEY table with a row store; query: in a DUPLICATE KEY table")
 	connections := p.IntSlice("connections", []int{1, 32}, "numbers of connections")
+	pauses := p.DurationSlice("pause", []time.Duration{0}, "pauses after each SELECT")
 	return timed(benchmark(c, func([]string) (benchPlan, error) {
 		plan := benchPlan{title: "A read after a write", unit: "reads"}
 		for _, read := range *reads {
 			for _, n := range *connections {
-				plan.cases = append(plan.cases, bench.ReadOwnWrites{ByKey: read == "key", Connections: n})
+				for _, pause := range *pauses {
+					plan.cases = append(plan.cases, bench.ReadOwnWrites{ByKey: read == "key", Connections: n, Pause: pause})
+				}
 			}
 		}
-		return plan, errors.Join(among("read", *reads, "key", "query"), atLeast(1, "connections", *connections...))
+		err := errors.Join(among("read", *reads, "key", "query"), atLeast(1, "connections", *connections...))
+		if slices.ContainsFunc(*pauses, func(d time.Duration) bool { return d < 0 }) {
+			err = errors.Join(err, errors.New("--pause must not be negative"))
+		}
+		return plan, err
 	}))
 }

@@ -41,7 +41,7 @@ func TestUsage(t *testing.T) {
 		"bench insert --interval-ms 0":        "give auto",
 		"bench peers --peer oracle":           "choose from mariadb",
 		"bench peers --program mariadb=/none": "--program mariadb",
-		"bench peers --keys falling":          "choose from rising, random",
+		"bench insert --keys falling":         "choose from rising, random",
 		"bench insert --set mariadb:a=b":      "needs --compare-mariadb",
 		"bench peers --frontends 3":           "needs --backends",
 		"bench kv SCAN":                       "neither a test",
