@@ -44,7 +44,7 @@ is not found (mariadbd, postgres, clickhouse-server, victoria-logs, influxd) is 
   dorisgo bench peers --case insert-100 --peer none --keys random --duration 30m --watch 1m
   dorisgo bench peers --case sync-1-alone,tables-300 --peer none --duration 10m --soak`,
 	}
-	var f peersFlags
+	f := peersFlags{benchFlags: benchFlags{ours: bench.Target{Name: "dorisgo"}}}
 	f.Database = benchDatabase
 	p := c.Flags()
 	p.SortFlags = false
@@ -69,7 +69,7 @@ is not found (mariadbd, postgres, clickhouse-server, victoria-logs, influxd) is 
 		}
 		o := f.options(cmd.ErrOrStderr())
 		defer o.Progress("", false)
-		ours := bench.Contender{Name: "dorisgo", Start: func(ctx context.Context) (*bench.Server, error) {
+		ours := bench.Contender{Name: f.ours.Name, Start: func(ctx context.Context) (*bench.Server, error) {
 			return startBinary(ctx, f.paths["dorisgo"], f.frontends, f.backends, f.sets)
 		}}
 		if err = comparison.Run(cmd.Context(), ours, cases, o); len(comparison.Results) == 0 {
