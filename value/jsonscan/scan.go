@@ -73,7 +73,7 @@ func Skip(b []byte, start int) int {
 		case '}', ']':
 			depth--
 			if depth <= 0 {
-				return i + 1 + depth // a bracket that the value has not opened is no part of it
+				return i + 1 + depth // a closing bracket of the enclosing value is left unread
 			}
 		case ',', ' ', '\t', '\n', '\r':
 			if depth == 0 {
