@@ -44,8 +44,14 @@ func codec[T, M any, P interface {
 	*M
 	proto.Message
 }](toPB func(T) P, fromPB func(P) T) (func(T) ([]byte, error), func([]byte) (T, error)) {
-	return func(v T) ([]byte, error) { return marshal(toPB(v)) },
-		func(b []byte) (T, error) { return decode(b, P(new(M)), fromPB) }
+	encode := func(v T) ([]byte, error) { return marshal(toPB(v)) }
+	return encode, func(b []byte) (zero T, _ error) {
+		m := P(new(M))
+		if err := proto.Unmarshal(b, m); err != nil {
+			return zero, fmt.Errorf("cannot decode %s: %w", m.ProtoReflect().Descriptor().Name(), err)
+		}
+		return fromPB(m), nil
+	}
 }
 
 // resourceForBackends leaves out what only frontends need.
@@ -56,14 +62,6 @@ func resourceForBackends(r *Resource) *metapb.Resource {
 // marshal is deterministic: maps are sorted.
 func marshal(m proto.Message) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(m)
-}
-
-func decode[M proto.Message, T any](b []byte, m M, from func(M) T) (T, error) {
-	if err := proto.Unmarshal(b, m); err != nil {
-		var zero T
-		return zero, fmt.Errorf("cannot decode %s: %w", m.ProtoReflect().Descriptor().Name(), err)
-	}
-	return from(m), nil
 }
 
 // each converts a slice; an empty one becomes nil.
@@ -162,4 +160,25 @@ func grantToPB(g Grant) *metapb.Grant {
 
 func grantFromPB(p *metapb.Grant) Grant {
 	return Grant{Scope{p.GetDb(), p.GetTable()}, p.GetPrivileges()}
+}
+
+func createUserToPB(c *CreateUser) *metapb.CreateUser {
+	return &metapb.CreateUser{User: userToPB(&c.User), IfNotExists: c.IfNotExists}
+}
+
+func createUserFromPB(p *metapb.CreateUser) *CreateUser {
+	return &CreateUser{User: *userFromPB(p.User), IfNotExists: p.IfNotExists}
+}
+
+func setGrantsToPB(c *SetGrants) *metapb.SetGrants {
+	return &metapb.SetGrants{
+		Name: c.Name, Grants: c.Grant.Privileges, Change: uint32(c.Change), Db: c.Grant.DB, Table: c.Grant.Table,
+		Role: c.Role,
+	}
+}
+
+func setGrantsFromPB(p *metapb.SetGrants) *SetGrants {
+	return &SetGrants{
+		Name: p.Name, Role: p.Role, Grant: Grant{Scope{p.Db, p.Table}, p.Grants}, Change: GrantChange(p.Change),
+	}
 }

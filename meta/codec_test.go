@@ -360,7 +360,7 @@ func TestASnapshotIsOfOneMoment(t *testing.T) {
 func TestResultsAndObjectsTravel(t *testing.T) {
 	s := applySamples(t)
 	res := Result{Index: 3, ID: 4, BootEpoch: 5, Epoch: 6, Count: 7, Existed: true, Txn: s.Txn(1)}
-	data, err := EncodeResult(&res)
+	data, err := EncodeResult(res)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -374,7 +374,7 @@ func TestResultsAndObjectsTravel(t *testing.T) {
 	travel(t, s.User("u"), EncodeUser, DecodeUser)
 	travel(t, s.Role("r"), EncodeRole, DecodeRole)
 	travel(t, s.Databases()[0], EncodeDatabase, DecodeDatabase)
-	travel(t, &Result{Txn: s.Txn(2)}, EncodeResult, func(b []byte) (*Result, error) { r, err := DecodeResult(b); return &r, err })
+	travel(t, Result{Txn: s.Txn(2)}, EncodeResult, DecodeResult)
 }
 
 func travel[T any](t *testing.T, v T, enc func(T) ([]byte, error), dec func([]byte) (T, error)) {

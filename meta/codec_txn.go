@@ -11,13 +11,10 @@ var (
 	deletionToPB, deletionFromPB = converters[Deletion, *metapb.Deletion]()
 )
 
-// EncodeResult is an answer in its wire form, for nodes that forward commands.
-func EncodeResult(r *Result) ([]byte, error) { return marshal(resultToPB(r)) }
+// EncodeResult and DecodeResult write and read the wire form of an answer, for nodes that forward commands.
+var EncodeResult, DecodeResult = codec(resultToPB, resultFromPB)
 
-// DecodeResult reads EncodeResult's form.
-func DecodeResult(b []byte) (Result, error) { return decode(b, &metapb.Result{}, resultFromPB) }
-
-func resultToPB(r *Result) *metapb.Result {
+func resultToPB(r Result) *metapb.Result {
 	return &metapb.Result{
 		Index: r.Index, Id: r.ID, BootEpoch: r.BootEpoch, Epoch: r.Epoch, Count: int64(r.Count), Existed: r.Existed, Txn: txnToPB(r.Txn),
 	}
@@ -185,4 +182,62 @@ func idToPB(id [16]byte) []byte {
 func idFromPB(b []byte) (id [16]byte) {
 	copy(id[:], b)
 	return id
+}
+
+func beginToPB(c *BeginTxn) *metapb.BeginTxn {
+	return &metapb.BeginTxn{
+		DbId: c.DBID, TableId: c.TableID, TableEpoch: c.TableEpoch, SchemaVersion: c.SchemaVersion,
+		Label: c.Label, Owner: ownerToPB(c.Owner), Group: groupToPB(c.Group), TimeoutMs: c.TimeoutMs,
+		Source: uint32(c.Source), Coordinator: c.Coordinator, Uses: each(c.Uses, useToPB), Barrier: c.Barrier,
+		WitnessBootEpoch: c.WitnessBootEpoch,
+	}
+}
+
+func beginFromPB(p *metapb.BeginTxn) *BeginTxn {
+	return &BeginTxn{
+		DBID: p.DbId, TableID: p.TableId, TableEpoch: p.TableEpoch, SchemaVersion: p.SchemaVersion,
+		Label: p.Label, Owner: ownerFromPB(p.Owner), Group: groupFromPB(p.Group), TimeoutMs: p.TimeoutMs,
+		Source: txn.Source(p.Source), Coordinator: p.Coordinator, Uses: each(p.Uses, useFromPB),
+		Barrier: p.Barrier, WitnessBootEpoch: p.WitnessBootEpoch,
+	}
+}
+
+func commitToPB(c *CommitTxn) *metapb.CommitTxn {
+	p := &metapb.CommitTxn{
+		TxnId: c.TxnID, Owner: ownerToPB(c.Owner), Partitions: each(c.Partitions, partCommitToPB),
+		LoadedRows: c.LoadedRows, FilteredRows: c.FilteredRows, TwoPhase: c.TwoPhase,
+		PrecommitTimeoutMs: c.PrecommitTimeoutMs, Lost: c.Lost, Bases: each(c.Bases, baseToPB),
+		CopiedShadow: c.Copied.ShadowID, CopiedTablet: c.Copied.TabletID, CopiedMore: c.Copied.More,
+		Tokens: c.Claim.Tokens, Derived: c.Claim.Derived, Repeats: c.Claim.Repeats, Holders: c.Claim.Holders,
+		Small: c.Small, Name: namingToPB(c.Name), Next: idToPB(c.Next), Draft: draftToPB(c.Draft), Partial: c.Partial, LogsFull: c.LogsFull,
+		RemovalStamp: c.Claim.Stamp, Deletions: each(c.Deletions, deletionToPB),
+	}
+	if c.Progress != nil {
+		p.Progress = progressToPB(c.Progress)
+	}
+	return p
+}
+
+func commitFromPB(p *metapb.CommitTxn) *CommitTxn {
+	c := &CommitTxn{
+		TxnID: p.TxnId, Owner: ownerFromPB(p.Owner), Partitions: each(p.Partitions, partCommitFromPB),
+		LoadedRows: p.LoadedRows, FilteredRows: p.FilteredRows, TwoPhase: p.TwoPhase,
+		PrecommitTimeoutMs: p.PrecommitTimeoutMs, Lost: p.Lost, Bases: each(p.Bases, baseFromPB),
+		Copied: Copied{p.CopiedShadow, p.CopiedTablet, p.CopiedMore},
+		Claim:  txn.Claim{Tokens: p.Tokens, Derived: p.Derived, Repeats: p.Repeats, Holders: p.Holders, Stamp: p.RemovalStamp},
+		Small:  p.Small, Name: namingFromPB(p.Name), Next: idFromPB(p.Next), Draft: draftFromPB(p.Draft), Partial: p.Partial, LogsFull: p.LogsFull,
+		Deletions: each(p.Deletions, deletionFromPB),
+	}
+	if p.Progress != nil {
+		c.Progress = progressFromPB(p.Progress)
+	}
+	return c
+}
+
+func publishDoneToPB(c *PublishDone) *metapb.PublishDone {
+	return &metapb.PublishDone{TxnId: c.TxnID, BackendIds: c.BackendIDs}
+}
+
+func publishDoneFromPB(p *metapb.PublishDone) *PublishDone {
+	return &PublishDone{TxnID: p.TxnId, BackendIDs: p.BackendIds}
 }

@@ -8,15 +8,7 @@ import (
 	"dorisgo/doriserr"
 )
 
-// These commands decide what may be deleted from the cluster's folder in a resource (docs/internals/protocol/cold.md#only-the-owner-deletes).
-var folderCommands = []*commandType{
-	define[*MarkErased]("mark_erased", 0),
-	define[*ForgetErased]("forget_erased", 0),
-	define[*RenewFolderToken]("renew_folder_token", 0),
-	define[*MarkFolderShared]("mark_folder_shared", 0),
-	define[*ClaimFolder]("claim_folder", inStatement),
-	define[*SetDirectory]("set_directory", inStatement),
-}
+// The commands of this file decide what may be deleted from the cluster's folder in a resource (docs/internals/protocol/cold.md#only-the-owner-deletes).
 
 const (
 	// ErasedGrace is how long the objects of an erased partition stay, by the FSM's clock.

@@ -2,7 +2,6 @@ package meta
 
 import (
 	"reflect"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -11,7 +10,7 @@ import (
 )
 
 // Command is a change of the State, and travels through the raft log. Each file command_*.go has
-// a family of them: their structs, their rules, and a table of their wire forms.
+// a family of them, with their rules.
 //
 // Two fields mean the same in every command that has them, and travel in metapb.Command itself:
 //
@@ -25,12 +24,117 @@ type Command interface {
 	apply(*State) (Result, error)
 }
 
-var commandTypes = slices.Concat(
-	clusterCommands, frontendCommands, backendCommands, userCommands,
-	databaseCommands, quotaCommands, tableCommands, viewCommands, partitionCommands, alterCommands, rewriteCommands, replaceCommands,
-	indexCommands, replicaCommands, backupCommands, txnCommands, twoPhaseCommands, routineCommands, claimCommands, historyCommands,
-	lockCommands, coldCommands, folderCommands, exemptionCommands,
-)
+// commandTypes has every command, with its field in metapb.Command.
+var commandTypes = []*commandType{
+	define[*InitCluster]("init_cluster", changesCatalog),
+	define[*SetGlobalVar]("set_global_var", inStatement|changesCatalog),
+	define[*SetConfig]("set_config", inStatement|changesCatalog),
+	define[*RaiseFeatureLevel]("raise_feature_level", changesCatalog),
+	define[*RaiseToFloor]("raise_to_floor", changesCatalog),
+	define[*CompareState]("compare_state", 0),
+	define[*RegisterFrontend]("register_frontend", changesCatalog),
+	define[*AddFrontend]("add_frontend", inStatement|changesCatalog),
+	define[*DropFrontend]("drop_frontend", inStatement|changesCatalog),
+	define[*RegisterBackend]("register_backend", changesCatalog),
+	define[*SetBackendAlive]("set_backend_alive", changesCatalog),
+	define[*SetSite]("set_site", changesCatalog),
+	define[*DecommissionBackend]("decommission_backend", inStatement|changesCatalog),
+	define[*ModifyBackend]("modify_backend", inStatement|changesCatalog),
+	define[*DropBackend]("drop_backend", inStatement|changesCatalog),
+
+	define[*DropUser]("drop_user", inStatement|changesCatalog),
+	define[*SetPassword]("set_password", inStatement|changesCatalog),
+	define[*AlterUser]("alter_user", inStatement|changesCatalog),
+	define[*CreateRole]("create_role", inStatement|changesCatalog),
+	define[*DropRole]("drop_role", inStatement|changesCatalog),
+	define[*SetRoles]("set_roles", inStatement|changesCatalog),
+	defineBy("create_user", inStatement|changesCatalog, createUserToPB, createUserFromPB),
+	defineBy("set_grants", inStatement|changesCatalog, setGrantsToPB, setGrantsFromPB),
+	define[*SetLocks]("set_locks", inStatement),
+	define[*ExpireLocks]("expire_locks", 0),
+
+	define[*CreateDatabase]("create_database", inStatement|changesCatalog),
+	define[*AlterDatabase]("alter_database", inStatement|changesCatalog),
+	define[*DropDatabase]("drop_database", inStatement|changesCatalog),
+	define[*RecoverDatabase]("recover_database", inStatement|changesCatalog),
+	define[*EraseRecycled]("erase_recycled", inStatement|changesCatalog),
+	define[*SetQuota]("set_quota", inStatement|changesCatalog),
+	define[*MarkFull]("mark_full", inStatement|changesCatalog),
+	define[*MarkHeldBack]("mark_held_back", inStatement|changesCatalog),
+	define[*CreateTable]("create_table", inStatement|changesCatalog),
+	define[*DropTable]("drop_table", inStatement|changesCatalog),
+	define[*RecoverTable]("recover_table", inStatement|changesCatalog),
+	define[*AlterTableProps]("alter_table_props", inStatement|changesCatalog),
+	define[*RaiseTableEpoch]("raise_table_epoch", inStatement|changesCatalog),
+	define[*TruncateTable]("truncate_table", inStatement|changesCatalog),
+	define[*ReserveIDs]("reserve_ids", changesCatalog),
+	define[*PutView]("put_view", inStatement|changesCatalog),
+	define[*DropView]("drop_view", inStatement|changesCatalog),
+	define[*SetHistory]("set_history", inStatement|changesCatalog),
+	define[*CommitHistory]("commit_history", inStatement|changesCatalog),
+	define[*AbandonHistory]("abandon_history", inStatement|changesCatalog),
+	define[*ClaimNames]("claim_names", inStatement|changesCatalog),
+	define[*AlterTable]("alter_table", inStatement|changesCatalog),
+	define[*RenameTables]("rename_tables", inStatement|changesCatalog),
+	define[*CancelRewrite]("cancel_rewrite", inStatement|changesCatalog),
+	defineBy("advance_rewrite", changesCatalog, advanceToPB, advanceFromPB),
+	define[*BuildIndex]("build_index", inStatement|changesCatalog),
+	define[*EndIndexBuild]("end_index_build", inStatement),
+
+	define[*AddPartitions]("add_partitions", inStatement|changesCatalog),
+	define[*DropPartitions]("drop_partitions", inStatement|changesCatalog),
+	define[*RecoverPartition]("recover_partition", inStatement|changesCatalog),
+	define[*ReplaceTable]("replace_table", inStatement|changesCatalog),
+	define[*AddTemporary]("add_temporary", inStatement|changesCatalog),
+	define[*DropTemporary]("drop_temporary", inStatement|changesCatalog),
+	define[*ReplacePartitions]("replace_partitions", inStatement|changesCatalog),
+	define[*StageOverwrite]("stage_overwrite", changesCatalog),
+	define[*RecordSizes]("record_sizes", inStatement|changesCatalog),
+	define[*AddReplica]("add_replica", changesCatalog),
+	define[*DropReplica]("drop_replica", changesCatalog),
+	define[*ReportDurable]("report_durable", 0),
+	define[*ReportReplica]("report_replica", 0),
+	define[*ReconcilePartition]("settle_partition", changesCatalog),
+
+	define[*DropRepository]("drop_repository", inStatement|changesCatalog),
+	define[*EndBackupJob]("end_backup_job", inStatement|changesCatalog),
+	define[*StageRestore]("stage_restore", changesCatalog),
+	define[*CommitRestore]("commit_restore", changesCatalog),
+	define[*RestoreGlobal]("restore_global", inStatement|changesCatalog),
+	defineBy("create_repository", inStatement|changesCatalog,
+		func(c *CreateRepository) *metapb.Repository { return repositoryToPB(&c.Repository) },
+		func(p *metapb.Repository) *CreateRepository { return &CreateRepository{*repositoryFromPB(p)} }),
+	defineBy("begin_backup_job", inStatement|changesCatalog,
+		func(c *BeginBackupJob) *metapb.BackupJob { return backupJobToPB(&c.Job) },
+		func(p *metapb.BackupJob) *BeginBackupJob { return &BeginBackupJob{*backupJobFromPB(p)} }),
+	define[*PutResource]("put_resource", inStatement|changesCatalog),
+	define[*DropResource]("drop_resource", inStatement|changesCatalog),
+	define[*PutStoragePolicy]("put_storage_policy", inStatement|changesCatalog),
+	define[*DropStoragePolicy]("drop_storage_policy", inStatement|changesCatalog),
+	define[*SetDatabasePolicy]("set_database_policy", inStatement|changesCatalog),
+	define[*SetPartitionPolicy]("set_partition_policy", inStatement|changesCatalog),
+	define[*MarkErased]("mark_erased", 0),
+	define[*ForgetErased]("forget_erased", 0),
+	define[*RenewFolderToken]("renew_folder_token", 0),
+	define[*MarkFolderShared]("mark_folder_shared", 0),
+	define[*ClaimFolder]("claim_folder", inStatement),
+	define[*SetDirectory]("set_directory", inStatement),
+
+	define[*PutRoutineLoad]("put_routine_load", inStatement|changesCatalog),
+	define[*SetRoutineState]("set_routine_state", inStatement|changesCatalog),
+	define[*FinishTwoPhase]("finish_two_phase", 0),
+	define[*AbortTxn]("abort_txn", sharesEntry),
+	define[*TakeOver]("take_over", 0),
+	define[*BuryGroup]("bury_group", 0),
+	define[*ReleaseGroups]("release_groups", sharesEntry),
+	define[*ReleaseLost]("release_lost", inStatement),
+	define[*Tick]("tick", 0),
+	define[*CleanLabel]("clean_label", inStatement),
+	// Every load passes through the following, so they do without reflection.
+	defineBy("begin_txn", ownRepeats|sharesEntry, beginToPB, beginFromPB),
+	defineBy("commit_txn", sharesEntry, commitToPB, commitFromPB),
+	defineBy("publish_done", sharesEntry, publishDoneToPB, publishDoneFromPB),
+}
 
 // commandFlags say how Apply and the codec treat a type of command.
 type commandFlags uint8
@@ -61,7 +165,7 @@ type commandType struct {
 
 var commandBody = new(metapb.Command).ProtoReflect().Descriptor().Oneofs().ByName("body")
 
-// define makes a row of a family's table, for a struct with the same fields as its message: see
+// define makes a row of commandTypes, for a struct with the same fields as its message: see
 // converters.
 func define[C Command](name protoreflect.Name, flags commandFlags) *commandType {
 	message := new(metapb.Command).ProtoReflect().NewField(commandBody.Fields().ByName(name)).Message().Interface()

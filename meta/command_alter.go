@@ -10,11 +10,6 @@ import (
 	"dorisgo/value"
 )
 
-var alterCommands = []*commandType{
-	define[*AlterTable]("alter_table", inStatement|changesCatalog),
-	define[*RenameTables]("rename_tables", inStatement|changesCatalog),
-}
-
 // SchemaChange is a finished change of a table's columns, for SHOW only.
 type SchemaChange struct {
 	ID, WallMs    int64

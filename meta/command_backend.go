@@ -10,15 +10,6 @@ import (
 	"dorisgo/meta/txn"
 )
 
-var backendCommands = []*commandType{
-	define[*RegisterBackend]("register_backend", changesCatalog),
-	define[*SetBackendAlive]("set_backend_alive", changesCatalog),
-	define[*SetSite]("set_site", changesCatalog),
-	define[*DecommissionBackend]("decommission_backend", inStatement|changesCatalog),
-	define[*ModifyBackend]("modify_backend", inStatement|changesCatalog),
-	define[*DropBackend]("drop_backend", inStatement|changesCatalog),
-}
-
 // RegisterBackend makes a starting BE known and gives it a boot epoch: a new
 // UUID gets a new id, a known one its next boot epoch, which ends the
 // transactions of its earlier incarnations that have no WAL. Result.ID is the backend

@@ -6,22 +6,7 @@ import (
 	"slices"
 
 	"dorisgo/doriserr"
-	"dorisgo/rpc/metapb"
 )
-
-var backupCommands = []*commandType{
-	define[*DropRepository]("drop_repository", inStatement|changesCatalog),
-	define[*EndBackupJob]("end_backup_job", inStatement|changesCatalog),
-	define[*StageRestore]("stage_restore", changesCatalog),
-	define[*CommitRestore]("commit_restore", changesCatalog),
-	define[*RestoreGlobal]("restore_global", inStatement|changesCatalog),
-	defineBy("create_repository", inStatement|changesCatalog,
-		func(c *CreateRepository) *metapb.Repository { return repositoryToPB(&c.Repository) },
-		func(p *metapb.Repository) *CreateRepository { return &CreateRepository{*repositoryFromPB(p)} }),
-	defineBy("begin_backup_job", inStatement|changesCatalog,
-		func(c *BeginBackupJob) *metapb.BackupJob { return backupJobToPB(&c.Job) },
-		func(p *metapb.BackupJob) *BeginBackupJob { return &BeginBackupJob{*backupJobFromPB(p)} }),
-}
 
 // Repository is a place for backups.
 type Repository struct {

@@ -5,8 +5,6 @@ import (
 	"strings"
 )
 
-var claimCommands = []*commandType{define[*ClaimNames]("claim_names", inStatement|changesCatalog)}
-
 // Claim reserves a table or column for one name in direct writes. Senders tell more names apart
 // than SQL does, such as a.b and a_b. A claim lapses when its table or column is renamed or dropped.
 type Claim struct {

@@ -7,15 +7,6 @@ import (
 	"dorisgo/doriserr"
 )
 
-var clusterCommands = []*commandType{
-	define[*InitCluster]("init_cluster", changesCatalog),
-	define[*SetGlobalVar]("set_global_var", inStatement|changesCatalog),
-	define[*SetConfig]("set_config", inStatement|changesCatalog),
-	define[*RaiseFeatureLevel]("raise_feature_level", changesCatalog),
-	define[*RaiseToFloor]("raise_to_floor", changesCatalog),
-	define[*CompareState]("compare_state", 0),
-}
-
 // InitCluster gives the cluster its identity, the users root and admin, and the cluster-wide
 // configuration keys of whoever founds it. A repeat with the same id succeeds.
 type InitCluster struct {

@@ -8,15 +8,6 @@ import (
 	"dorisgo/doriserr"
 )
 
-var coldCommands = []*commandType{
-	define[*PutResource]("put_resource", inStatement|changesCatalog),
-	define[*DropResource]("drop_resource", inStatement|changesCatalog),
-	define[*PutStoragePolicy]("put_storage_policy", inStatement|changesCatalog),
-	define[*DropStoragePolicy]("drop_storage_policy", inStatement|changesCatalog),
-	define[*SetDatabasePolicy]("set_database_policy", inStatement|changesCatalog),
-	define[*SetPartitionPolicy]("set_partition_policy", inStatement|changesCatalog),
-}
-
 // maxColdObjects bounds the resources, and also the storage policies.
 const maxColdObjects = 1000
 

@@ -8,14 +8,6 @@ import (
 	"dorisgo/doriserr"
 )
 
-var databaseCommands = []*commandType{
-	define[*CreateDatabase]("create_database", inStatement|changesCatalog),
-	define[*AlterDatabase]("alter_database", inStatement|changesCatalog),
-	define[*DropDatabase]("drop_database", inStatement|changesCatalog),
-	define[*RecoverDatabase]("recover_database", inStatement|changesCatalog),
-	define[*EraseRecycled]("erase_recycled", inStatement|changesCatalog),
-}
-
 // CreateDatabase makes a database. Result.ID is its id.
 type CreateDatabase struct {
 	RequestID     [16]byte

@@ -2,12 +2,6 @@ package meta
 
 import "dorisgo/doriserr"
 
-var frontendCommands = []*commandType{
-	define[*RegisterFrontend]("register_frontend", changesCatalog),
-	define[*AddFrontend]("add_frontend", inStatement|changesCatalog),
-	define[*DropFrontend]("drop_frontend", inStatement|changesCatalog),
-}
-
 // RegisterFrontend makes a starting FE known. Its boot epoch has to be higher than
 // that of its last registration, whose statements are refused from now on and whose named locks are freed. The State
 // gives it a number. Result.ID is that. Whether it votes is what AddFrontend said of

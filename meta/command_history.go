@@ -9,12 +9,6 @@ import (
 	"dorisgo/meta/txn"
 )
 
-var historyCommands = []*commandType{
-	define[*SetHistory]("set_history", inStatement|changesCatalog),
-	define[*CommitHistory]("commit_history", inStatement|changesCatalog),
-	define[*AbandonHistory]("abandon_history", inStatement|changesCatalog),
-}
-
 var errHistoryChanged = doriserr.New(doriserr.Conflict, "the materialized view or its partitions have changed in the meantime, try again")
 
 // SetHistory gives a materialized view a History. One that it has only gets the TTL, and forgets its Gap.

@@ -6,11 +6,6 @@ import (
 	"dorisgo/doriserr"
 )
 
-var indexCommands = []*commandType{
-	define[*BuildIndex]("build_index", inStatement|changesCatalog),
-	define[*EndIndexBuild]("end_index_build", inStatement),
-}
-
 // IndexBuild is a job of BUILD INDEX. It changes no row, so the log has only its start and its end.
 type IndexBuild struct {
 	// ID is the raft index of its command.

@@ -6,11 +6,6 @@ import (
 	"dorisgo/doriserr"
 )
 
-var lockCommands = []*commandType{
-	define[*SetLocks]("set_locks", inStatement),
-	define[*ExpireLocks]("expire_locks", 0),
-}
-
 // NamedLocks are the locks of GET_LOCK. Changes replace the slices, so a copy stays as it is.
 type NamedLocks struct {
 	// Requests are in order of arrival. The first request with a name holds that lock, and the others wait.

@@ -9,12 +9,6 @@ import (
 	"dorisgo/meta/txn"
 )
 
-var partitionCommands = []*commandType{
-	define[*AddPartitions]("add_partitions", inStatement|changesCatalog),
-	define[*DropPartitions]("drop_partitions", inStatement|changesCatalog),
-	define[*RecoverPartition]("recover_partition", inStatement|changesCatalog),
-}
-
 // Missing are the partitions that the command would add to t.
 func (c *AddPartitions) Missing(t *Table) []*Partition {
 	return slices.DeleteFunc(slices.Clone(c.Partitions), func(p *Partition) bool {

@@ -9,13 +9,6 @@ import (
 
 // These commands put rows that were loaded elsewhere in the place of a table's or of some
 // partitions' (docs/internals/protocol/tables.md#replacing).
-var replaceCommands = []*commandType{
-	define[*ReplaceTable]("replace_table", inStatement|changesCatalog),
-	define[*AddTemporary]("add_temporary", inStatement|changesCatalog),
-	define[*DropTemporary]("drop_temporary", inStatement|changesCatalog),
-	define[*ReplacePartitions]("replace_partitions", inStatement|changesCatalog),
-	define[*StageOverwrite]("stage_overwrite", changesCatalog),
-}
 
 // checkReplacing precedes each command of this file.
 func (s *State) checkReplacing() error {

@@ -7,14 +7,6 @@ import (
 	"dorisgo/meta/txn"
 )
 
-var replicaCommands = []*commandType{
-	define[*AddReplica]("add_replica", changesCatalog),
-	define[*DropReplica]("drop_replica", changesCatalog),
-	define[*ReportDurable]("report_durable", 0),
-	define[*ReportReplica]("report_replica", 0),
-	define[*ReconcilePartition]("settle_partition", changesCatalog),
-}
-
 // replicaAt is where a replica is in the catalog.
 type replicaAt struct {
 	table     *Table

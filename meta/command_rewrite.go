@@ -9,11 +9,6 @@ import (
 	"dorisgo/rpc/metapb"
 )
 
-var rewriteCommands = []*commandType{
-	define[*CancelRewrite]("cancel_rewrite", inStatement|changesCatalog),
-	defineBy("advance_rewrite", changesCatalog, advanceToPB, advanceFromPB),
-}
-
 // RewriteStep is a step of a heavy schema change. The texts are in the log.
 type RewriteStep string
 

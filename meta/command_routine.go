@@ -8,11 +8,6 @@ import (
 	"dorisgo/doriserr"
 )
 
-var routineCommands = []*commandType{
-	define[*PutRoutineLoad]("put_routine_load", inStatement|changesCatalog),
-	define[*SetRoutineState]("set_routine_state", inStatement|changesCatalog),
-}
-
 // keptRoutineLoads is how many ended jobs are remembered.
 const keptRoutineLoads = 100
 

@@ -8,16 +8,6 @@ import (
 	"dorisgo/meta/txn"
 )
 
-var tableCommands = []*commandType{
-	define[*CreateTable]("create_table", inStatement|changesCatalog),
-	define[*DropTable]("drop_table", inStatement|changesCatalog),
-	define[*RecoverTable]("recover_table", inStatement|changesCatalog),
-	define[*AlterTableProps]("alter_table_props", inStatement|changesCatalog),
-	define[*RaiseTableEpoch]("raise_table_epoch", inStatement|changesCatalog),
-	define[*TruncateTable]("truncate_table", inStatement|changesCatalog),
-	define[*ReserveIDs]("reserve_ids", changesCatalog),
-}
-
 // CreateTable makes a table in a database. The ids in Table are ignored: Apply
 // gives them. Placement is in Table.Partitions: each tablet's replicas name
 // their backends. Result.ID is the table's id.

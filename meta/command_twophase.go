@@ -8,10 +8,6 @@ import (
 	"dorisgo/meta/txn"
 )
 
-var twoPhaseCommands = []*commandType{
-	define[*FinishTwoPhase]("finish_two_phase", 0),
-}
-
 // FinishTwoPhase commits or aborts a PRECOMMITTED transaction, by id or, if
 // TxnID is 0, by label. An abort takes one in PREPARE as well. The request id
 // makes a repeat find its own decision and not one that was made before.

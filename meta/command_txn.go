@@ -6,74 +6,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/meta/txn"
-	"dorisgo/rpc/metapb"
 )
-
-var txnCommands = []*commandType{
-	define[*AbortTxn]("abort_txn", sharesEntry),
-	define[*TakeOver]("take_over", 0),
-	define[*BuryGroup]("bury_group", 0),
-	define[*ReleaseGroups]("release_groups", sharesEntry),
-	define[*ReleaseLost]("release_lost", inStatement),
-	define[*Tick]("tick", 0),
-	define[*CleanLabel]("clean_label", inStatement),
-	// Every load passes through the following, so they do without reflection.
-	defineBy("begin_txn", ownRepeats|sharesEntry,
-		func(c *BeginTxn) *metapb.BeginTxn {
-			return &metapb.BeginTxn{
-				DbId: c.DBID, TableId: c.TableID, TableEpoch: c.TableEpoch, SchemaVersion: c.SchemaVersion,
-				Label: c.Label, Owner: ownerToPB(c.Owner), Group: groupToPB(c.Group), TimeoutMs: c.TimeoutMs,
-				Source: uint32(c.Source), Coordinator: c.Coordinator, Uses: each(c.Uses, useToPB), Barrier: c.Barrier,
-				WitnessBootEpoch: c.WitnessBootEpoch,
-			}
-		},
-		func(p *metapb.BeginTxn) *BeginTxn {
-			return &BeginTxn{
-				DBID: p.DbId, TableID: p.TableId, TableEpoch: p.TableEpoch, SchemaVersion: p.SchemaVersion,
-				Label: p.Label, Owner: ownerFromPB(p.Owner), Group: groupFromPB(p.Group), TimeoutMs: p.TimeoutMs,
-				Source: txn.Source(p.Source), Coordinator: p.Coordinator, Uses: each(p.Uses, useFromPB),
-				Barrier: p.Barrier, WitnessBootEpoch: p.WitnessBootEpoch,
-			}
-		}),
-	defineBy("commit_txn", sharesEntry,
-		func(c *CommitTxn) *metapb.CommitTxn {
-			p := &metapb.CommitTxn{
-				TxnId: c.TxnID, Owner: ownerToPB(c.Owner), Partitions: each(c.Partitions, partCommitToPB),
-				LoadedRows: c.LoadedRows, FilteredRows: c.FilteredRows, TwoPhase: c.TwoPhase,
-				PrecommitTimeoutMs: c.PrecommitTimeoutMs, Lost: c.Lost, Bases: each(c.Bases, baseToPB),
-				CopiedShadow: c.Copied.ShadowID, CopiedTablet: c.Copied.TabletID, CopiedMore: c.Copied.More,
-				Tokens: c.Claim.Tokens, Derived: c.Claim.Derived, Repeats: c.Claim.Repeats, Holders: c.Claim.Holders,
-				Small: c.Small, Name: namingToPB(c.Name), Next: idToPB(c.Next), Draft: draftToPB(c.Draft), Partial: c.Partial, LogsFull: c.LogsFull,
-				RemovalStamp: c.Claim.Stamp, Deletions: each(c.Deletions, deletionToPB),
-			}
-			if c.Progress != nil {
-				p.Progress = progressToPB(c.Progress)
-			}
-			return p
-		},
-		func(p *metapb.CommitTxn) *CommitTxn {
-			c := &CommitTxn{
-				TxnID: p.TxnId, Owner: ownerFromPB(p.Owner), Partitions: each(p.Partitions, partCommitFromPB),
-				LoadedRows: p.LoadedRows, FilteredRows: p.FilteredRows, TwoPhase: p.TwoPhase,
-				PrecommitTimeoutMs: p.PrecommitTimeoutMs, Lost: p.Lost, Bases: each(p.Bases, baseFromPB),
-				Copied: Copied{p.CopiedShadow, p.CopiedTablet, p.CopiedMore},
-				Claim:  txn.Claim{Tokens: p.Tokens, Derived: p.Derived, Repeats: p.Repeats, Holders: p.Holders, Stamp: p.RemovalStamp},
-				Small:  p.Small, Name: namingFromPB(p.Name), Next: idFromPB(p.Next), Draft: draftFromPB(p.Draft), Partial: p.Partial, LogsFull: p.LogsFull,
-				Deletions: each(p.Deletions, deletionFromPB),
-			}
-			if p.Progress != nil {
-				c.Progress = progressFromPB(p.Progress)
-			}
-			return c
-		}),
-	defineBy("publish_done", sharesEntry,
-		func(c *PublishDone) *metapb.PublishDone {
-			return &metapb.PublishDone{TxnId: c.TxnID, BackendIds: c.BackendIDs}
-		},
-		func(p *metapb.PublishDone) *PublishDone {
-			return &PublishDone{TxnID: p.TxnId, BackendIDs: p.BackendIds}
-		}),
-}
 
 // schemaChanged is the text that clients retry on (Doris' own).
 const schemaChanged = "schema version not match, maybe a schema change is in process. Please retry this load manually."

@@ -5,36 +5,7 @@ import (
 	"slices"
 
 	"dorisgo/doriserr"
-	"dorisgo/rpc/metapb"
 )
-
-var userCommands = []*commandType{
-	define[*DropUser]("drop_user", inStatement|changesCatalog),
-	define[*SetPassword]("set_password", inStatement|changesCatalog),
-	define[*AlterUser]("alter_user", inStatement|changesCatalog),
-	define[*CreateRole]("create_role", inStatement|changesCatalog),
-	define[*DropRole]("drop_role", inStatement|changesCatalog),
-	define[*SetRoles]("set_roles", inStatement|changesCatalog),
-	defineBy("create_user", inStatement|changesCatalog,
-		func(c *CreateUser) *metapb.CreateUser {
-			return &metapb.CreateUser{User: userToPB(&c.User), IfNotExists: c.IfNotExists}
-		},
-		func(p *metapb.CreateUser) *CreateUser {
-			return &CreateUser{User: *userFromPB(p.User), IfNotExists: p.IfNotExists}
-		}),
-	defineBy("set_grants", inStatement|changesCatalog,
-		func(c *SetGrants) *metapb.SetGrants {
-			return &metapb.SetGrants{
-				Name: c.Name, Grants: c.Grant.Privileges, Change: uint32(c.Change), Db: c.Grant.DB, Table: c.Grant.Table,
-				Role: c.Role,
-			}
-		},
-		func(p *metapb.SetGrants) *SetGrants {
-			return &SetGrants{
-				Name: p.Name, Role: p.Role, Grant: Grant{Scope{p.Db, p.Table}, p.Grants}, Change: GrantChange(p.Change),
-			}
-		}),
-}
 
 // CreateUser makes an account.
 type CreateUser struct {

@@ -7,11 +7,6 @@ import (
 	"dorisgo/doriserr"
 )
 
-var viewCommands = []*commandType{
-	define[*PutView]("put_view", inStatement|changesCatalog),
-	define[*DropView]("drop_view", inStatement|changesCatalog),
-}
-
 // View is what a view has in place of rows. Views share the namespace of tables, but only
 // Relation and Relations return them: code that loads, places or repairs never meets one.
 type View struct {

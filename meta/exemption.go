@@ -1,9 +1,5 @@
 package meta
 
-var exemptionCommands = []*commandType{
-	define[*RecordSizes]("record_sizes", inStatement|changesCatalog),
-}
-
 // Exemption says which bytes of a partition do not count against partition.retention_bytes
 // (docs/internals/protocol/tables.md#exempt-bytes).
 //

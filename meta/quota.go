@@ -5,12 +5,6 @@ import "dorisgo/doriserr"
 // An administrator bounds what a database stores. Apply enforces the quota of replicas. Sizes are not in the State,
 // so the leader marks a database as Full, and backends then refuse its loads (docs/internals/protocol/tables.md#quotas-before-the-answer).
 
-var quotaCommands = []*commandType{
-	define[*SetQuota]("set_quota", inStatement|changesCatalog),
-	define[*MarkFull]("mark_full", inStatement|changesCatalog),
-	define[*MarkHeldBack]("mark_held_back", inStatement|changesCatalog),
-}
-
 // SetQuota sets Database.ReplicaQuota, or else DataQuota and Full.
 type SetQuota struct {
 	Name     string

@@ -40,7 +40,7 @@ func outcome(t *testing.T, log [][]byte) []byte {
 		}
 		for _, c := range commands {
 			res, err := s.Apply(uint64(i)+1, c)
-			answer, encErr := EncodeResult(&res)
+			answer, encErr := EncodeResult(res)
 			if encErr != nil {
 				t.Fatal(encErr)
 			}

@@ -249,7 +249,7 @@ func versionsFromPB(p *metapb.PartitionState) txn.PartitionImage {
 }
 
 func answerToPB(a *answer) *metapb.Answer {
-	p := &metapb.Answer{Result: resultToPB(&a.result)}
+	p := &metapb.Answer{Result: resultToPB(a.result)}
 	if a.err != nil {
 		p.Failed, p.Kind, p.Msg = true, uint32(a.err.Kind), a.err.Msg
 	}

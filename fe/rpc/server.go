@@ -559,7 +559,7 @@ func (s *Server) Change(ctx context.Context, r *fepb.ChangeRequest) (*fepb.Chang
 	if err != nil {
 		return nil, s.fail(err)
 	}
-	b, err := meta.EncodeResult(&res)
+	b, err := meta.EncodeResult(res)
 	if err != nil {
 		return nil, doriserr.Wrap(doriserr.Unknown, err, "cannot send the outcome of %s", meta.CommandName(c))
 	}
