@@ -362,12 +362,7 @@ type Tag struct{ Key, Value string }
 
 // Tag is the value of a tag, empty without one.
 func (b *Backend) Tag(key string) string {
-	for _, t := range b.Tags {
-		if t.Key == key {
-			return t.Value
-		}
-	}
-	return ""
+	return firstWhere(b.Tags, func(t Tag) bool { return t.Key == key }).Value
 }
 
 // The tags that mean something: host:port at which clients outside and inside of

@@ -64,18 +64,6 @@ func marshal(m proto.Message) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.Marshal(m)
 }
 
-// each converts a slice; an empty one becomes nil.
-func each[A, B any](in []A, f func(A) B) []B {
-	if len(in) == 0 {
-		return nil
-	}
-	out := make([]B, len(in))
-	for i, v := range in {
-		out[i] = f(v)
-	}
-	return out
-}
-
 func partitionToPB(p *Partition) *metapb.Partition {
 	e := p.Exemption
 	return &metapb.Partition{

@@ -123,12 +123,7 @@ func (s *State) leaveAddress(holder *Backend, to int64) {
 
 // BackendAt is the BE that operators know by an address, nil if there is none.
 func (s *State) BackendAt(host string, port int) *Backend {
-	for _, b := range s.Backends() {
-		if port != 0 && b.Host == host && b.HeartbeatPort == port {
-			return b
-		}
-	}
-	return nil
+	return firstWhere(s.Backends(), func(b *Backend) bool { return port != 0 && b.Host == host && b.HeartbeatPort == port })
 }
 
 // dirLosses are the losses that a registration accepts.
@@ -252,13 +247,10 @@ func (c *ModifyBackend) apply(s *State) (Result, error) {
 		if t.Key != TagPublicEndpoint && t.Key != TagPrivateEndpoint {
 			return Result{}, doriserr.New(doriserr.BadProperty, "unknown backend property tag.%s", t.Key)
 		}
-		next.Tags = slices.DeleteFunc(next.Tags, func(o Tag) bool { return o.Key == t.Key })
+		next.Tags = where(next.Tags, func(o Tag) bool { return o.Key != t.Key })
 		if t.Value != "" {
 			next.Tags = append(next.Tags, t)
 		}
-	}
-	if len(next.Tags) == 0 {
-		next.Tags = nil
 	}
 	slices.SortFunc(next.Tags, func(a, b Tag) int { return strings.Compare(a.Key, b.Key) })
 	s.backends[c.ID] = &next

@@ -193,7 +193,7 @@ func (s *State) CheckRestore(db string, tables []*Table) error {
 		t.ID, t.DBID = 0, s.dbNames[db]
 		target := s.RestoreTarget(db, given)
 		if names[t.Name] || target == nil && s.Relation(t.DBID, t.Name) != nil {
-			return errRestoredExists(given)
+			return doriserr.New(doriserr.TableExists, "Table '%s' already exists: restore it AS another name, or drop it first", t.Name)
 		}
 		names[t.Name] = true
 		if t.View != nil {

@@ -161,10 +161,6 @@ func (c *EraseRecycled) apply(s *State) (Result, error) {
 func (s *State) recycleDatabase(d *Database, wallMs int64) {
 	r := &RecycledDatabase{Database: *d, DroppedMs: wallMs, DroppedFSM: s.Clock()}
 	r.Tables = each(s.Tables(d.ID), func(t *Table) int64 { return t.ID })
-	for _, v := range slices.SortedFunc(maps.Values(s.views), byNameThenID) {
-		if v.DBID == d.ID {
-			r.Views = append(r.Views, v)
-		}
-	}
+	r.Views = where(slices.SortedFunc(maps.Values(s.views), byNameThenID), func(v *Table) bool { return v.DBID == d.ID })
 	s.recycledDBs = append(s.recycledDBs, r)
 }

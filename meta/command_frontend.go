@@ -42,9 +42,8 @@ func (c *RegisterFrontend) apply(s *State) (Result, error) {
 		default:
 			// An address is not an identity: whoever shows up there has it, and the other
 			// one has none until it registers again.
-			next := *other
+			next := edit(s.frontends, id)
 			next.Host, next.RaftAddr, next.RPCAddr = "", "", ""
-			s.frontends[id] = &next
 		}
 	}
 	s.frontends[fe.ID] = &fe
@@ -107,10 +106,5 @@ func (s *State) dropFrontend(id string) {
 // FrontendAt is the FE that listens for raft at an address (host:port), nil if
 // there is none.
 func (s *State) FrontendAt(raftAddr string) *Frontend {
-	for _, f := range s.Frontends() {
-		if f.RaftAddr == raftAddr {
-			return f
-		}
-	}
-	return nil
+	return firstWhere(s.Frontends(), func(f *Frontend) bool { return f.RaftAddr == raftAddr })
 }

@@ -80,12 +80,11 @@ func (c *CommitHistory) Check(s *State) error {
 	if c.Expired == 0 {
 		return nil
 	}
-	pending := t.PendingFor(history.ID)
-	i := slices.IndexFunc(pending, func(d *DroppedPartition) bool { return d.ID == c.Expired })
-	if i < 0 {
+	expired := firstWhere(t.PendingFor(history.ID), func(d *DroppedPartition) bool { return d.ID == c.Expired })
+	if expired == nil {
 		return errHistoryChanged
 	}
-	if x := s.mayStillWrite(t, pending[i]); x != nil {
+	if x := s.mayStillWrite(t, expired); x != nil {
 		return doriserr.New(doriserr.Blocked, "transaction %d of backend %d may still have rows for it", x.ID, x.Owner.BackendID)
 	}
 	return nil

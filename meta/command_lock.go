@@ -43,11 +43,7 @@ func (l NamedLocks) Holder(name string) (connection uint32, held bool) {
 
 // Lease is that of a frontend; zero if the frontend has sent no SetLocks since its registration.
 func (l NamedLocks) Lease(frontend string) LockLease {
-	i := slices.IndexFunc(l.Leases, func(lease LockLease) bool { return lease.Frontend == frontend })
-	if i < 0 {
-		return LockLease{}
-	}
-	return l.Leases[i]
+	return firstWhere(l.Leases, func(lease LockLease) bool { return lease.Frontend == frontend })
 }
 
 func (l *NamedLocks) remove(gone func(LockRequest) bool) {

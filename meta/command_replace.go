@@ -214,15 +214,10 @@ func (s *State) erasePartitions(parts []*Partition, wallMs int64) {
 }
 
 // except is a copy of parts that lacks some, nil if it is empty.
-func except(parts, gone []*Partition) (left []*Partition) {
+func except(parts, gone []*Partition) []*Partition {
 	ids := make(map[int64]bool, len(gone))
 	for _, p := range gone {
 		ids[p.ID] = true
 	}
-	for _, p := range parts {
-		if !ids[p.ID] {
-			left = append(left, p)
-		}
-	}
-	return left
+	return where(parts, func(p *Partition) bool { return !ids[p.ID] })
 }

@@ -31,7 +31,7 @@ func (s *State) tabletAt(tabletID int64) (at replicaAt, ok bool) {
 	}
 	at.table, at.partition = s.PartitionTable(place.of.ID), place.of
 	at.recycled = s.tables[place.tableID] == nil
-	at.tablet = place.of.Tablets[slices.IndexFunc(place.of.Tablets, func(t *Tablet) bool { return t.ID == tabletID })]
+	at.tablet = firstWhere(place.of.Tablets, func(t *Tablet) bool { return t.ID == tabletID })
 	return at, true
 }
 

@@ -77,9 +77,7 @@ func (s *State) commitShadowed(t *txn.Txn, c *txn.Commit) (*txn.Txn, error) {
 
 // noteInRewrite returns the table's job for a change that backends need not hear of at once.
 func (s *State) noteInRewrite(t *Table) *Rewrite {
-	next := *t
-	s.tables[t.ID] = &next
-	return next.ownRewrite()
+	return edit(s.tables, t.ID).ownRewrite()
 }
 
 // commitCopy takes each tablet's older rows once.

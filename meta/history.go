@@ -128,13 +128,8 @@ func (d *DroppedPartition) Pending() bool {
 }
 
 // PendingFor are the expired partitions that a history table still lacks.
-func (t *Table) PendingFor(historyID int64) (pending []*DroppedPartition) {
-	for _, d := range t.Dropped {
-		if slices.Contains(d.Copies, HistoryCopy{TableID: historyID}) {
-			pending = append(pending, d)
-		}
-	}
-	return pending
+func (t *Table) PendingFor(historyID int64) []*DroppedPartition {
+	return where(t.Dropped, func(d *DroppedPartition) bool { return slices.Contains(d.Copies, HistoryCopy{TableID: historyID}) })
 }
 
 // WithPending are the table's Partitions and those of PendingFor, sorted ByBounds. Some may overlap.
@@ -154,12 +149,9 @@ func (t *Table) Recoverable(c HistoryCopy) bool {
 
 // mayStillWrite is a transaction that may commit into a partition in the bin, nil if there is none. None can begin later.
 func (s *State) mayStillWrite(t *Table, d *DroppedPartition) *txn.Txn {
-	for _, x := range s.book.Undecided() {
-		if x.TableID == t.ID && x.TableEpoch < d.Until && !x.IsLease() && (x.State != txn.Precommitted || names(x.Partitions, d.ID)) {
-			return x
-		}
-	}
-	return nil
+	return firstWhere(s.book.Undecided(), func(x *txn.Txn) bool {
+		return x.TableID == t.ID && x.TableEpoch < d.Until && !x.IsLease() && (x.State != txn.Precommitted || names(x.Partitions, d.ID))
+	})
 }
 
 // pendingCopies are the Copies of a partition that retention drops.

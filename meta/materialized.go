@@ -74,12 +74,7 @@ func (c *PutView) materialize(s *State, dbID int64) (Result, error) {
 
 func (s *State) dropMaterialized(v *Table) {
 	next := *v.Base
-	next.Views = nil
-	for _, other := range v.Base.Views {
-		if other.ID != v.ID {
-			next.Views = append(next.Views, other)
-		}
-	}
+	next.Views = where(next.Views, func(other *Table) bool { return other.ID != v.ID })
 	if h := v.History(); h != nil {
 		s.dropHistory(&next, h)
 	}

@@ -24,10 +24,7 @@ type Overwrite struct {
 
 // OverwriteOf is a transaction's Overwrite, nil if it has none.
 func (t *Table) OverwriteOf(txnID int64) *Overwrite {
-	if i := slices.IndexFunc(t.Overwrites, func(o *Overwrite) bool { return o.TxnID == txnID }); i >= 0 {
-		return t.Overwrites[i]
-	}
-	return nil
+	return firstWhere(t.Overwrites, func(o *Overwrite) bool { return o.TxnID == txnID })
 }
 
 // Staged is the table as an overwrite writes into it.
@@ -94,13 +91,8 @@ func (t *Table) staged() (parts []*Partition) {
 	return parts
 }
 
-func (t *Table) overwritesBut(txnID int64) (others []*Overwrite) {
-	for _, o := range t.Overwrites {
-		if o.TxnID != txnID {
-			others = append(others, o)
-		}
-	}
-	return others
+func (t *Table) overwritesBut(txnID int64) []*Overwrite {
+	return where(t.Overwrites, func(o *Overwrite) bool { return o.TxnID != txnID })
 }
 
 // checkFits refuses an overwrite that has rows for which the table has no place any more.

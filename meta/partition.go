@@ -216,12 +216,7 @@ func (t *Table) PartitionByID(id int64) *Partition {
 
 // PartitionByName finds one of Partitions without regard to case, or returns nil.
 func (t *Table) PartitionByName(name string) *Partition {
-	for _, p := range t.Partitions {
-		if strings.EqualFold(p.Name, name) {
-			return p
-		}
-	}
-	return nil
+	return firstWhere(t.Partitions, func(p *Partition) bool { return strings.EqualFold(p.Name, name) })
 }
 
 // Named are the partitions of a PARTITION clause in the table's order; all without names.

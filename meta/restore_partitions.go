@@ -22,11 +22,6 @@ func (s *State) RestoreTarget(db string, saved *Table) *Table {
 	return t
 }
 
-// errRestoredExists refuses a saved table whose name is taken, but not by a RestoreTarget.
-func errRestoredExists(saved *Table) error {
-	return doriserr.New(doriserr.TableExists, "Table '%s' already exists: restore it AS another name, or drop it first", saved.Name)
-}
-
 // hasPlannedTarget reports whether one of CommitRestore.Tables still has the RestoreTarget of its attempt, or still has none.
 func (s *State) hasPlannedTarget(db string, saved *Table) bool {
 	if t := s.RestoreTarget(db, saved); t != nil {

@@ -2,7 +2,6 @@ package meta
 
 import (
 	"cmp"
-	"iter"
 	"maps"
 	"slices"
 
@@ -229,12 +228,8 @@ func (s *State) ReplicaGone(partitionID, tabletID, replicaID int64) bool {
 	if !s.givenOut(replicaID) || p == nil {
 		return false
 	}
-	for _, tablet := range p.Tablets {
-		if tablet.ID == tabletID {
-			return !slices.ContainsFunc(tablet.Replicas, func(r Replica) bool { return r.ID == replicaID })
-		}
-	}
-	return false
+	tablet := firstWhere(p.Tablets, func(t *Tablet) bool { return t.ID == tabletID })
+	return tablet != nil && !slices.ContainsFunc(tablet.Replicas, func(r Replica) bool { return r.ID == replicaID })
 }
 
 // Backend is a BE by id, nil if there is none.
@@ -317,8 +312,4 @@ func (s *State) Limits() txn.Limits { return s.limits }
 func (s *State) PartitionVersion(partitionID int64) (v PartitionVersion, ok bool) {
 	v.Visible, v.Committed, v.VisibleTimeMs, ok = s.book.Versions(partitionID)
 	return v, ok
-}
-
-func sortedBy[T any, K cmp.Ordered](values iter.Seq[T], key func(T) K) []T {
-	return slices.SortedFunc(values, func(a, b T) int { return cmp.Compare(key(a), key(b)) })
 }
