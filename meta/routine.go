@@ -98,19 +98,10 @@ func (s RoutineState) Ended() bool { return s >= RoutineStopped }
 // Paused reports whether users see the state as PAUSED.
 func (s RoutineState) Paused() bool { return s != RoutineRunning && !s.Ended() }
 
+var routineStateNames = map[RoutineState]string{RoutineRunning: "RUNNING", RoutineStopped: "STOPPED", RoutineCancelled: "CANCELLED"}
+
 // String is Doris' name of the state.
-func (s RoutineState) String() string {
-	switch s {
-	case RoutineRunning:
-		return "RUNNING"
-	case RoutineStopped:
-		return "STOPPED"
-	case RoutineCancelled:
-		return "CANCELLED"
-	default:
-		return "PAUSED"
-	}
-}
+func (s RoutineState) String() string { return cmp.Or(routineStateNames[s], "PAUSED") }
 
 // Cursor is the job's cursor in a partition. One that has none stands at offset 0.
 func (j *RoutineLoad) Cursor(partition int32) Cursor {

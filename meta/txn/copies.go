@@ -25,17 +25,10 @@ const (
 	Gone CopyState = 2
 )
 
+var copyNames = map[CopyState]string{Sound: "sound", Spoiled: "spoiled", Gone: "gone"}
+
 // String is the state as users see it.
-func (s CopyState) String() string {
-	switch s {
-	case Sound:
-		return "sound"
-	case Spoiled:
-		return "spoiled"
-	default:
-		return "gone"
-	}
-}
+func (s CopyState) String() string { return copyNames[s] }
 
 // Witnessed reports whether t is a group with two copies of its WAL.
 func (t *Txn) Witnessed() bool { return t.Group != nil && len(t.Group.Copies) > 0 }

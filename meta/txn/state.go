@@ -1,6 +1,9 @@
 package txn
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 // State is the state of a transaction. The numbers are Doris' and are written
 // to the log and to snapshots.
@@ -45,16 +48,7 @@ const (
 	RoutineLoadTask  Source = 3
 )
 
+var sourceNames = map[Source]string{InsertStreaming: "INSERT_STREAMING", BackendStreaming: "BACKEND_STREAMING", RoutineLoadTask: "ROUTINE_LOAD_TASK"}
+
 // String is the source as SHOW TRANSACTION prints it.
-func (s Source) String() string {
-	switch s {
-	case InsertStreaming:
-		return "INSERT_STREAMING"
-	case BackendStreaming:
-		return "BACKEND_STREAMING"
-	case RoutineLoadTask:
-		return "ROUTINE_LOAD_TASK"
-	default:
-		return "FRONTEND"
-	}
-}
+func (s Source) String() string { return cmp.Or(sourceNames[s], "FRONTEND") }
