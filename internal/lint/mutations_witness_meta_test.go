@@ -13,6 +13,6 @@ var copyMutations = []mutation{
 	{"buried-labels: a late begin fails", "meta/txn/begin.go", `t.State != Prepare || t.Owner.OwnerEpoch > 1`, `t.Owner.OwnerEpoch > 1`, "meta", "TestALateBeginFails"},
 	{"buried-labels: so does one after a take-over", "meta/txn/begin.go", `t.State != Prepare || t.Owner.OwnerEpoch > 1`, `t.State != Prepare`, "meta", "TestALateBeginFails"},
 	{"write-order: a witnessed group is not passed", "meta/txn/order.go", `g.Passable() && `, ``, "meta", "TestWitnessedGroupsAreNeverPassed"},
-	{"write-order: it keeps its origin's place", "meta/txn/book.go", `tableBackend{t.TableID, t.Origin()}`, `tableBackend{t.TableID, t.Owner.BackendID}`, "meta", "TestWitnessedGroupsAreNeverPassed"},
+	{"write-order: it keeps its origin's place", "meta/txn/order.go", `g.Origin() == t.Origin() && !g.Group.Lost`, `g.Owner.BackendID == t.Origin() && !g.Group.Lost`, "meta", "TestWitnessedGroupsAreNeverPassed"},
 	{"forgotten-groups: the second holder finds it published", "meta/command_txn.go", `s.noteFound(t)`, ``, "fe/rpc", "TestAForgottenGroupIsStoredOnce"},
 }

@@ -39,9 +39,6 @@ type BookReader struct {
 	groups map[int64]map[int64]struct{}
 	// inWAL are the undecided ones of those, by table.
 	inWAL map[int64]map[int64]struct{}
-	// open are the PREPARE groups of a table and origin, ascending, without those
-	// that are lost: no one waits for them.
-	open map[tableBackend][]int64
 	// pins counts for each transaction the partitions whose publish log names
 	// it.
 	pins map[int64]pin
@@ -56,8 +53,6 @@ type BookReader struct {
 	// Visits counts the work on partitions for tests.
 	Visits Visits
 }
-
-type tableBackend struct{ table, backend int64 }
 
 // dbBook is what labels and quota need of one database.
 type dbBook struct {
@@ -143,7 +138,7 @@ func NewBook() *Book {
 	b := &Book{BookReader{
 		nextID: 1, archive: newArchive(), txns: map[int64]*Txn{}, requests: map[[16]byte]int64{}, dbs: map[int64]*dbBook{},
 		undecided: map[int64]struct{}{}, committed: map[int64]struct{}{}, groups: map[int64]map[int64]struct{}{},
-		open: map[tableBackend][]int64{}, pins: map[int64]pin{}, parts: map[int64]*partition{}, leases: map[int64]struct{}{},
+		pins: map[int64]pin{}, parts: map[int64]*partition{}, leases: map[int64]struct{}{},
 		inWAL: map[int64]map[int64]struct{}{}, drafts: map[int64]int64{}, lacking: map[*partition]struct{}{},
 	}}
 	for kind := range b.held {
@@ -304,16 +299,10 @@ func (b *BookReader) unreleased(which func(*Txn) bool) []*Txn {
 	return slices.Compact(b.sorted(slices.Values(ids)))
 }
 
-// OpenGroups are the PREPARE groups of a table, sync ones included, in id
-// order. It walks the tables and backends with open groups.
+// OpenGroups are the PREPARE groups of a table, sync ones included, in id order. It leaves out those that are
+// lost: no one waits for them. It walks all undecided transactions.
 func (b *BookReader) OpenGroups(tableID int64) []*Txn {
-	var ids []int64
-	for k, open := range b.open {
-		if k.table == tableID {
-			ids = append(ids, open...)
-		}
-	}
-	return b.sorted(slices.Values(ids))
+	return slices.DeleteFunc(b.sorted(maps.Keys(b.undecided)), func(t *Txn) bool { return t.TableID != tableID || t.Group == nil || t.Group.Lost })
 }
 
 // Running is how many transactions of a database count towards
@@ -407,32 +396,11 @@ func (b *Book) index(t *Txn, sign int) {
 	if !t.State.Final() && !t.HasWAL() && !t.Unnamed() {
 		b.db(t.DBID).quota += sign * t.size()
 	}
-	if t.Group == nil {
-		return
-	}
 	if t.HasWAL() {
 		for _, id := range t.keepers() {
 			setIn(b.groups, id, t.ID, sign > 0)
 		}
 		setIn(b.inWAL, t.TableID, t.ID, sign > 0 && t.State.Undecided())
-	}
-	if t.State == Prepare && !t.Group.Lost {
-		b.indexOpen(tableBackend{t.TableID, t.Origin()}, t.ID, sign > 0)
-	}
-}
-
-func (b *Book) indexOpen(k tableBackend, id int64, add bool) {
-	ids := b.open[k]
-	i, found := slices.BinarySearch(ids, id)
-	switch {
-	case add && !found:
-		b.open[k] = slices.Insert(ids, i, id)
-	case !add && found:
-		if ids = slices.Delete(ids, i, i+1); len(ids) == 0 {
-			delete(b.open, k)
-		} else {
-			b.open[k] = ids
-		}
 	}
 }
 

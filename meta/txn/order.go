@@ -72,9 +72,10 @@ func (b *Book) checkOrder(t *Txn, r *Commit, place CommitPlacement) (*Txn, error
 	}
 	if t.HasWAL() {
 		byWitness := t.Owner.BackendID != t.Origin()
-		for _, id := range b.open[tableBackend{t.TableID, t.Origin()}] {
+		for _, g := range b.uncommitted(t.TableID) {
+			earlier := g.ID < t.ID && g.Origin() == t.Origin() && !g.Group.Lost
 			// A witness passes a group with one copy, which has to wait for the origin's return.
-			if g := b.txns[id]; id < t.ID && g.HasWAL() && (g.Witnessed() || !byWitness || r.Unranked) {
+			if earlier && (g.Witnessed() || !byWitness || r.Unranked) {
 				return t, waitsFor(t, g)
 			}
 		}
