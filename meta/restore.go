@@ -142,7 +142,7 @@ func (s *State) restoreRecord(rec *metapb.SnapshotRecord, img *txn.Image, first 
 		f := v.Finished
 		img.Finished = append(img.Finished, txn.FinishedImage{DBID: f.GetDbId(), TxnID: f.GetTxnId(), Since: f.GetSince()})
 	case *metapb.SnapshotRecord_Partition:
-		img.Partitions = append(img.Partitions, versionsFromPB(v.Partition))
+		img.Partitions = append(img.Partitions, v.Partition)
 	case *metapb.SnapshotRecord_Tokens:
 		img.Held = append(img.Held, heldFromPB(v.Tokens))
 	case *metapb.SnapshotRecord_Chunk:

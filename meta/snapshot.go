@@ -185,8 +185,8 @@ func (s *Snapshot) writeTxns(w *recordWriter) {
 			Finished: &metapb.FinishedTxn{DbId: f.DBID, TxnId: f.TxnID, Since: f.Since},
 		}})
 	}
-	for i := range s.txns.Partitions {
-		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Partition{Partition: versionsToPB(&s.txns.Partitions[i])}})
+	for _, p := range s.txns.Partitions {
+		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Partition{Partition: p}})
 	}
 	for _, h := range s.txns.Held {
 		w.record(&metapb.SnapshotRecord{Body: &metapb.SnapshotRecord_Tokens{Tokens: heldToPB(h)}})
@@ -220,32 +220,6 @@ func (w *recordWriter) record(r *metapb.SnapshotRecord) {
 	_, _ = w.w.Write(frame) // the next Write repeats an error
 	_, w.err = w.w.Write(payload)
 	w.records++
-}
-
-func versionsToPB(p *txn.PartitionImage) *metapb.PartitionState {
-	return &metapb.PartitionState{
-		Id: p.ID, Visible: p.Visible, VisibleMs: p.VisibleMs, Base: p.Base, Log: p.Log, Holders: p.Holders, Settling: p.Reconciling, Settled: p.ReconciledThrough,
-		DeletesForgotten: p.Deletes.Forgotten, DeletesNext: p.Deletes.Next, DeletesSince: p.Deletes.Since,
-		Durable: each(p.Durable, func(d txn.DurableImage) *metapb.DurableState {
-			return &metapb.DurableState{BackendId: d.BackendID, Version: d.Version}
-		}),
-		Missing: each(p.Missing, func(m txn.MissingImage) *metapb.MissingState {
-			return &metapb.MissingState{TabletId: m.TabletID, BackendId: m.BackendID, Versions: m.Versions}
-		}),
-	}
-}
-
-func versionsFromPB(p *metapb.PartitionState) txn.PartitionImage {
-	return txn.PartitionImage{
-		ID: p.GetId(), Visible: p.GetVisible(), VisibleMs: p.GetVisibleMs(), Base: p.GetBase(), Log: p.GetLog(), Holders: p.GetHolders(), Reconciling: p.GetSettling(), ReconciledThrough: p.GetSettled(),
-		Deletes: txn.Deletes{Forgotten: p.GetDeletesForgotten(), Next: p.GetDeletesNext(), Since: p.GetDeletesSince()},
-		Durable: each(p.GetDurable(), func(d *metapb.DurableState) txn.DurableImage {
-			return txn.DurableImage{BackendID: d.GetBackendId(), Version: d.GetVersion()}
-		}),
-		Missing: each(p.GetMissing(), func(m *metapb.MissingState) txn.MissingImage {
-			return txn.MissingImage{TabletID: m.GetTabletId(), BackendID: m.GetBackendId(), Versions: m.GetVersions()}
-		}),
-	}
 }
 
 func answerToPB(a *answer) *metapb.Answer {

@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
+
+	"dorisgo/rpc/metapb"
 )
 
 // Image is a Book at one moment, for snapshots. Making one copies pointers,
@@ -21,12 +24,13 @@ type Image struct {
 	// segments are those of the Book, and added has what AddTxn has packed.
 	segments []segment
 	added    *archive
-	// queues become Finished in Sort.
+	// queues become Finished in Sort, and parts become Partitions.
 	queues []queueImage
+	parts  map[int64]*partition
 	// Finished is the queue of labels that may be given up, oldest first
 	// within a database.
 	Finished   []FinishedImage
-	Partitions []PartitionImage
+	Partitions []*metapb.PartitionState
 	// Held are the tokens, in commit order within a window.
 	Held []*Held
 }
@@ -55,31 +59,11 @@ func (img *Image) AddTxn(t *Txn) {
 // FinishedImage is an entry of a database's queue of finished transactions.
 type FinishedImage struct{ DBID, TxnID, Since int64 }
 
-// PartitionImage is the version state of a partition.
-type PartitionImage struct {
-	ID, Visible, VisibleMs, Base, Reconciling, ReconciledThrough int64
-	// Log are the transactions of the versions above Base.
-	Log     []int64
-	Holders []int64
-	Durable []DurableImage
-	Missing []MissingImage
-	Deletes Deletes
-}
-
-// DurableImage is the version that a backend reported durable.
-type DurableImage struct{ BackendID, Version int64 }
-
-// MissingImage are the committed versions that a replica lacks.
-type MissingImage struct {
-	TabletID, BackendID int64
-	Versions            []int64
-}
-
 // Image is the Book now. Sort it before it is written.
 func (b *Book) Image() *Image {
 	img := &Image{
 		Clock: b.clock, Term: b.term, TermMs: b.termMs, NextID: b.nextID, ForgottenBefore: b.forgottenBefore,
-		Partitions: make([]PartitionImage, 0, len(b.parts)),
+		parts: make(map[int64]*partition, len(b.parts)),
 	}
 	records := b.TxnRecords()
 	img.Txns, img.segments = records.open, records.segments
@@ -89,7 +73,9 @@ func (b *Book) Image() *Image {
 		}
 	}
 	for id, p := range b.allParts() {
-		img.Partitions = append(img.Partitions, p.image(id))
+		q := new(*p)
+		q.durable, q.missing = maps.Clone(p.durable), maps.Clone(p.missing) // a list only grows at its end, or is replaced
+		img.parts[id] = q
 	}
 	for _, all := range b.held {
 		for _, w := range all.of {
@@ -101,17 +87,20 @@ func (b *Book) Image() *Image {
 	return img
 }
 
-func (p *partition) image(id int64) PartitionImage {
-	img := PartitionImage{
-		ID: id, Visible: p.visible, VisibleMs: p.visibleMs, Base: p.base, Reconciling: p.reconciling, ReconciledThrough: p.reconciledThrough,
-		Log: slices.Clip(p.log), Holders: p.holders, Deletes: p.deletes,
+func (p *partition) image(id int64) *metapb.PartitionState {
+	img := &metapb.PartitionState{
+		Id: id, Visible: p.visible, VisibleMs: p.visibleMs, Base: p.base, Log: slices.Clip(p.log), Holders: p.holders, Settling: p.reconciling, Settled: p.reconciledThrough,
+		DeletesForgotten: p.deletes.Forgotten, DeletesNext: p.deletes.Next, DeletesSince: p.deletes.Since,
 	}
-	for backend, v := range p.durable {
-		img.Durable = append(img.Durable, DurableImage{backend, v})
+	for _, backend := range slices.Sorted(maps.Keys(p.durable)) {
+		img.Durable = append(img.Durable, &metapb.DurableState{BackendId: backend, Version: p.durable[backend]})
 	}
 	for r, versions := range p.missing {
-		img.Missing = append(img.Missing, MissingImage{r.tablet, r.backend, versions})
+		img.Missing = append(img.Missing, &metapb.MissingState{TabletId: r.tablet, BackendId: r.backend, Versions: versions})
 	}
+	slices.SortFunc(img.Missing, func(a, b *metapb.MissingState) int {
+		return cmp.Or(cmp.Compare(a.TabletId, b.TabletId), cmp.Compare(a.BackendId, b.BackendId))
+	})
 	return img
 }
 
@@ -131,14 +120,10 @@ func (img *Image) Sort() {
 		return cmp.Or(cmp.Compare(a.DBID, b.DBID), cmp.Compare(a.Since, b.Since))
 	})
 	slices.SortStableFunc(img.Held, func(a, b *Held) int { return cmp.Compare(a.owner(), b.owner()) })
-	slices.SortFunc(img.Partitions, func(a, b PartitionImage) int { return cmp.Compare(a.ID, b.ID) })
-	for i := range img.Partitions {
-		p := &img.Partitions[i]
-		slices.SortFunc(p.Durable, func(a, b DurableImage) int { return cmp.Compare(a.BackendID, b.BackendID) })
-		slices.SortFunc(p.Missing, func(a, b MissingImage) int {
-			return cmp.Or(cmp.Compare(a.TabletID, b.TabletID), cmp.Compare(a.BackendID, b.BackendID))
-		})
+	for _, id := range slices.Sorted(maps.Keys(img.parts)) {
+		img.Partitions = append(img.Partitions, img.parts[id].image(id))
 	}
+	img.parts = nil
 }
 
 // FromImage is the Book of a sorted image. It refuses one that contradicts
@@ -164,9 +149,9 @@ func FromImage(img *Image) (*Book, error) {
 		}
 		b.db(f.DBID).queue(t).push(t, f.Since)
 	}
-	for i := range img.Partitions {
-		if err := b.restorePartition(&img.Partitions[i]); err != nil {
-			return nil, fmt.Errorf("partition %d: %w", img.Partitions[i].ID, err)
+	for _, p := range img.Partitions {
+		if err := b.restorePartition(p); err != nil {
+			return nil, fmt.Errorf("partition %d: %w", p.Id, err)
 		}
 	}
 	for _, h := range img.Held {
@@ -179,10 +164,11 @@ func FromImage(img *Image) (*Book, error) {
 	return b, nil
 }
 
-func (b *Book) restorePartition(img *PartitionImage) error {
+func (b *Book) restorePartition(img *metapb.PartitionState) error {
 	p := &partition{
-		visible: img.Visible, committed: img.Base + int64(len(img.Log)), visibleMs: img.VisibleMs, base: img.Base, reconciling: img.Reconciling, reconciledThrough: img.ReconciledThrough,
-		log: img.Log, holders: img.Holders, deletes: img.Deletes, durable: map[int64]int64{}, missing: map[replica][]int64{}, lacking: b.lacking,
+		visible: img.Visible, committed: img.Base + int64(len(img.Log)), visibleMs: img.VisibleMs, base: img.Base, reconciling: img.Settling, reconciledThrough: img.Settled,
+		log: img.Log, holders: img.Holders, durable: map[int64]int64{}, missing: map[replica][]int64{}, lacking: b.lacking,
+		deletes: Deletes{Forgotten: img.DeletesForgotten, Next: img.DeletesNext, Since: img.DeletesSince},
 	}
 	if p.visible < p.base || p.visible > p.committed {
 		return fmt.Errorf("visible version %d is outside %d to %d", p.visible, p.base, p.committed)
@@ -194,12 +180,12 @@ func (b *Book) restorePartition(img *PartitionImage) error {
 		b.pin(b.txns[id])
 	}
 	for _, d := range img.Durable {
-		p.durable[d.BackendID] = d.Version
+		p.durable[d.BackendId] = d.Version
 	}
 	for _, m := range img.Missing {
-		p.setMissing(replica{m.TabletID, m.BackendID}, m.Versions)
+		p.setMissing(replica{m.TabletId, m.BackendId}, m.Versions)
 	}
-	b.parts[img.ID] = p
+	b.parts[img.Id] = p
 	if p.reconciling > 0 {
 		b.unreconciled++
 	}

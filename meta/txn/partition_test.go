@@ -110,7 +110,9 @@ func TestANewReplicaOfOneTablet(t *testing.T) {
 	d.versions(1)
 	d.ReportMissing(100, 1, 3, 2)
 	d.ReportRepaired(100, 1, 3, 2, 0, d.place)
-	for _, p := range d.Image().Partitions {
+	img := d.Image()
+	img.Sort()
+	for _, p := range img.Partitions {
 		d.is("holes", p.Missing, "[]")
 	}
 }
