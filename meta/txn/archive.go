@@ -2,7 +2,6 @@ package txn
 
 import (
 	"bytes"
-	"encoding/binary"
 	"hash/maphash"
 	"iter"
 	"slices"
@@ -202,11 +201,7 @@ func hashOfLabel(dbID int64, label string) uint32 {
 	return uint32(maphash.String(nameSeed, label)) + uint32(dbID)
 }
 
-func hashOfDraft(id int64) uint32 {
-	var b [8]byte
-	binary.LittleEndian.PutUint64(b[:], uint64(id))
-	return uint32(maphash.Bytes(nameSeed, b[:]))
-}
+func hashOfDraft(id int64) uint32 { return uint32(maphash.Comparable(nameSeed, id)) }
 
 func nameHashes(t *Txn, flags byte) iter.Seq[uint32] {
 	return func(yield func(uint32) bool) {
