@@ -3,6 +3,8 @@ package meta
 import (
 	"cmp"
 	"fmt"
+	"iter"
+	"slices"
 	"time"
 
 	"dorisgo/value"
@@ -290,11 +292,27 @@ type Partition struct {
 	Tablets []*Tablet
 }
 
+// ReplicasOn yields the partition's replicas on a BE, each with its tablet.
+func (p *Partition) ReplicasOn(backendID int64) iter.Seq2[*Tablet, Replica] {
+	return func(yield func(*Tablet, Replica) bool) {
+		for _, t := range p.Tablets {
+			if i := t.On(backendID); i >= 0 && !yield(t, t.Replicas[i]) {
+				return
+			}
+		}
+	}
+}
+
 // Tablet is one bucket of a partition.
 type Tablet struct {
 	ID       int64
 	Bucket   int
 	Replicas []Replica
+}
+
+// On is the index of the tablet's replica on a BE, or -1.
+func (t *Tablet) On(backendID int64) int {
+	return slices.IndexFunc(t.Replicas, func(r Replica) bool { return r.BackendID == backendID })
 }
 
 // Replica is a tablet's copy on one BE.

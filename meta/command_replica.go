@@ -49,7 +49,7 @@ func (s *State) replicaOf(tabletID, backendID int64) (at replicaAt, ok bool) {
 	if at, ok = s.tabletAt(tabletID); !ok {
 		return at, false
 	}
-	i := slices.IndexFunc(at.tablet.Replicas, func(r Replica) bool { return r.BackendID == backendID })
+	i := at.tablet.On(backendID)
 	if i < 0 {
 		return at, false
 	}
@@ -91,7 +91,7 @@ func (c *AddReplica) apply(s *State) (Result, error) {
 	} else if b.Decommissioned {
 		return Result{}, doriserr.New(doriserr.Conflict, "backend %d is being decommissioned", b.ID)
 	}
-	if slices.ContainsFunc(at.tablet.Replicas, func(r Replica) bool { return r.BackendID == c.BackendID }) {
+	if at.tablet.On(c.BackendID) >= 0 {
 		return Result{}, doriserr.New(doriserr.Conflict, "tablet %d has a replica on backend %d", c.TabletID, c.BackendID)
 	}
 	s.book.AddReplica(at.partition.ID, c.TabletID, c.BackendID)
@@ -249,11 +249,9 @@ func (s *State) StoredOn(backendID int64) (versions, cloned map[int64]int64) {
 		if version > txn.FirstVersion {
 			versions[id] = version
 		}
-		for _, t := range place.of.Tablets {
-			for _, r := range t.Replicas {
-				if r.BackendID == backendID && r.Cloned && s.FirstMissing(id, t.ID, backendID) == 0 {
-					cloned[t.ID] = r.ID
-				}
+		for t, r := range place.of.ReplicasOn(backendID) {
+			if r.Cloned && s.FirstMissing(id, t.ID, backendID) == 0 {
+				cloned[t.ID] = r.ID
 			}
 		}
 	}

@@ -82,9 +82,7 @@ func (h *held) of(p unreconciled) *heldPartition {
 		ranks: map[int64]rank{},
 	}
 	for _, be := range h.backends {
-		has := func(t *meta.Tablet) bool {
-			return slices.ContainsFunc(t.Replicas, func(r meta.Replica) bool { return r.BackendID == be.ID })
-		}
+		has := func(t *meta.Tablet) bool { return t.On(be.ID) >= 0 }
 		if reply := h.replies[be.ID]; reply != nil && slices.ContainsFunc(p.Tablets, has) {
 			out.backends[be.ID] = be
 			out.take(be.ID, reply)
@@ -292,14 +290,9 @@ func (p *heldPartition) publish(ctx context.Context, txns *bepb.PartitionTxns, w
 				continue
 			}
 			v.CountsAs, v.Forget = p.ranks[v.Version].countsAs, p.ranks[v.Version].forget
-			for _, t := range p.Tablets {
-				for _, replica := range t.Replicas {
-					if replica.BackendID != id {
-						continue
-					}
-					for _, rowset := range committed(written[txnTablet{txn, t.ID}]) {
-						v.Tablets = append(v.Tablets, &bepb.PublishTablet{TabletId: t.ID, RowsetId: rowset, ReplicaId: replica.ID, FromClone: replica.Cloning})
-					}
+			for t, replica := range p.ReplicasOn(id) {
+				for _, rowset := range committed(written[txnTablet{txn, t.ID}]) {
+					v.Tablets = append(v.Tablets, &bepb.PublishTablet{TabletId: t.ID, RowsetId: rowset, ReplicaId: replica.ID, FromClone: replica.Cloning})
 				}
 			}
 			r.Versions = append(r.Versions, v)

@@ -121,12 +121,8 @@ func (s *Reconciler) reconcileOne(ctx context.Context, p unreconciled, h *held) 
 	c := &meta.ReconcilePartition{PartitionID: p.ID}
 	for _, id := range slices.Sorted(maps.Keys(here.backends)) {
 		base := &bepb.PartitionBase{PartitionId: p.ID, Base: p.base}
-		for _, t := range p.Tablets {
-			for _, r := range t.Replicas {
-				if r.BackendID == id {
-					base.Replicas = append(base.Replicas, &bepb.TabletReplica{TabletId: t.ID, ReplicaId: r.ID, FromClone: r.Cloning, Whole: slices.Contains(complete[t.ID], id)})
-				}
-			}
+		for t, r := range p.ReplicasOn(id) {
+			base.Replicas = append(base.Replicas, &bepb.TabletReplica{TabletId: t.ID, ReplicaId: r.ID, FromClone: r.Cloning, Whole: slices.Contains(complete[t.ID], id)})
 		}
 		if _, err := here.orders(ctx, here.backends[id], &bepb.PublishRequest{MetaEpoch: h.epoch, Term: h.term, Bases: []*bepb.PartitionBase{base}}); err != nil {
 			s.Logger.Warn("a backend cannot resume a partition: its replicas are cloned", "backend_id", id, "partition_id", p.ID, "err", err)

@@ -289,10 +289,7 @@ func (b *balancer) choose(x *piece, s scale, overloaded []int64, to *meta.Backen
 }
 
 func (b *balancer) movable(x *piece, tablet *meta.Tablet, from int64, to *meta.Backend) bool {
-	on := func(id int64) int {
-		return slices.IndexFunc(tablet.Replicas, func(r meta.Replica) bool { return r.BackendID == id })
-	}
-	if len(tablet.Replicas) != x.want || on(from) < 0 || on(to.ID) >= 0 || b.moved[tablet.ID] || b.unhealthy[tablet.ID] {
+	if len(tablet.Replicas) != x.want || tablet.On(from) < 0 || tablet.On(to.ID) >= 0 || b.moved[tablet.ID] || b.unhealthy[tablet.ID] {
 		return false
 	}
 	var set []placement.Node
@@ -303,7 +300,7 @@ func (b *balancer) movable(x *piece, tablet *meta.Tablet, from int64, to *meta.B
 		}
 		set = append(set, placement.NodeOf(be))
 	}
-	return moveCost(set, on(from), to) <= 0
+	return moveCost(set, tablet.On(from), to) <= 0
 }
 
 func (b *balancer) plan(x *piece, i int, from, to int64) {

@@ -1,10 +1,6 @@
 package tabletsched
 
-import (
-	"slices"
-
-	"dorisgo/meta"
-)
+import "dorisgo/meta"
 
 // A heartbeat shows how full a disk was. One plan may add many replicas, and the end of each clone causes another plan, so
 // by heartbeats alone a small disk would get all that it is offered. So new replicas count from their plan until some time after their clone.
@@ -47,7 +43,7 @@ func (p *planner) expect(tablet *meta.Tablet, backend int64) {
 
 // takes reports whether a backend can take one more replica of a tablet.
 func (p *planner) takes(b *meta.Backend, tablet *meta.Tablet) bool {
-	return p.hasRoom(b, p.sizeOf(tablet)) && !slices.ContainsFunc(tablet.Replicas, func(r meta.Replica) bool { return r.BackendID == b.ID })
+	return p.hasRoom(b, p.sizeOf(tablet)) && tablet.On(b.ID) < 0
 }
 
 // hasRoom reports whether a backend is fit for new replicas, and stays below the watermark with some more bytes.

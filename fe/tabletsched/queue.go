@@ -78,12 +78,8 @@ func (p *planner) startClones() {
 			continue
 		}
 		c := Clone{Table: q.table.ID, Partition: q.part.ID, Tablet: q.tablet.ID, Replica: q.replica.Replica, Source: source, Sources: sources, Version: q.version, Base: p.s.LogBase(q.part.ID)}
-		for _, t := range q.part.Tablets {
-			for _, o := range t.Replicas {
-				if o.BackendID == backend {
-					c.Replicas = append(c.Replicas, TabletReplica{t.ID, o})
-				}
-			}
+		for t, o := range q.part.ReplicasOn(backend) {
+			c.Replicas = append(c.Replicas, TabletReplica{t.ID, o})
 		}
 		p.out.Clones = append(p.out.Clones, c)
 		running[backend]++
