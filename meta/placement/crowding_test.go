@@ -51,7 +51,7 @@ func TestZonesInEveryJoinOrder(t *testing.T) {
 	} {
 		for _, order := range orders(tt.zones) {
 			load := make([]int, len(order))
-			for _, tablet := range Spread(inZones(order), 48, tt.n) {
+			for _, tablet := range Choose(inZones(order), nil, 48, tt.n) {
 				var zones []byte
 				for _, id := range tablet {
 					zones = append(zones, order[id])
@@ -74,7 +74,7 @@ func TestZonesInEveryJoinOrder(t *testing.T) {
 func TestZonesComeBeforeMachines(t *testing.T) {
 	nodes := inZones("aaab")
 	nodes[1].Machine, nodes[3].Machine = nodes[0].Machine, nodes[0].Machine
-	if got := fmt.Sprint(Spread(nodes, 1, 3)); got != "[[0 3 2]]" {
+	if got := fmt.Sprint(Choose(nodes, nil, 1, 3)); got != "[[0 3 2]]" {
 		t.Errorf("placed on %s", got)
 	}
 }
@@ -82,7 +82,7 @@ func TestZonesComeBeforeMachines(t *testing.T) {
 // The guide has a replica on a backend that is away.
 func TestAStandInKeepsTheZonesApart(t *testing.T) {
 	guide := &meta.Partition{Tablets: []*meta.Tablet{{Replicas: []meta.Replica{{BackendID: 0}, {BackendID: 2}, {BackendID: 5}}}}}
-	if got := fmt.Sprint(Beside(inZones("aabbc"), guide, 3)); got != "[[0 2 4]]" {
+	if got := fmt.Sprint(Choose(inZones("aabbc"), guide, len(guide.Tablets), 3)); got != "[[0 2 4]]" {
 		t.Errorf("placed on %s", got)
 	}
 }

@@ -1,7 +1,6 @@
 package placement
 
 import (
-	"slices"
 	"sync"
 
 	"dorisgo/meta"
@@ -68,20 +67,6 @@ func (c *Census) add(parts []*meta.Partition, n int) {
 					share.Primaries += n
 				}
 				c.shares[r.BackendID] = share
-			}
-		}
-	}
-}
-
-// count adds to nodes what Spread or Beside chose.
-func count(nodes []Node, places [][]int64) {
-	for i := range nodes {
-		for _, backends := range places {
-			if slices.Contains(backends, nodes[i].ID) {
-				nodes[i].Replicas++
-			}
-			if backends[0] == nodes[i].ID {
-				nodes[i].Primaries++
 			}
 		}
 	}

@@ -7,58 +7,39 @@ import (
 	"dorisgo/meta"
 )
 
-// Choose is Beside if there is a guide with as many buckets, and Spread otherwise. It counts
-// its choice in nodes.
-func Choose(nodes []Node, guide *meta.Partition, buckets, n int) (places [][]int64) {
-	if guide != nil && len(guide.Tablets) == buckets { // the log refuses a group that does not fit
-		places = Beside(nodes, guide, n)
-	} else {
-		places = Spread(nodes, buckets, n)
+// Choose gives each bucket of a partition the ids of n different backends, the primary first, and counts
+// its choice in nodes. It returns nil if there are fewer nodes than n. The buckets follow a guide that has as many.
+func Choose(nodes []Node, guide *meta.Partition, buckets, n int) [][]int64 {
+	switch {
+	case n > len(nodes):
+		return nil
+	case guide != nil && len(guide.Tablets) == buckets: // the log refuses a group that does not fit
+		return beside(nodes, guide, n)
 	}
-	count(nodes, places)
-	return places
+	return spread(nodes, buckets, n)
 }
 
-// Spread chooses backends for a partition: for each of its buckets the ids of n
-// different ones, the primary first. It returns nil if there are fewer nodes
-// than n.
-//
-// A tablet's replicas are in as many zones as possible, and then on as many machines. Among the backends that
+// spread puts a tablet's replicas in as many zones as possible, and then on as many machines. Among the backends that
 // this leaves, those with fewest replicas of this partition are taken first, then those with fewest of all,
-// and the one of them
-// that is primary of fewest tablets is the primary. nodes is left as it is.
-func Spread(nodes []Node, buckets, n int) [][]int64 {
-	if n > len(nodes) {
-		return nil
-	}
-	nodes = slices.Clone(nodes)
+// and the one of them that is primary of fewest tablets is the primary.
+func spread(nodes []Node, buckets, n int) [][]int64 {
 	out, here := make([][]int64, buckets), map[int64]int{}
 	for b := range out {
 		var set []*Node
 		for range n {
 			next := pick(nodes, set, here)
 			set = append(set, next)
+			here[next.ID]++
 		}
 		slices.SortStableFunc(set, func(x, y *Node) int { return cmp.Compare(x.Primaries, y.Primaries) })
-		for i, node := range set {
-			node.Replicas++
-			here[node.ID]++
-			if i == 0 {
-				node.Primaries++
-			}
-			out[b] = append(out[b], node.ID)
-		}
+		out[b] = assign(set)
 	}
 	return out
 }
 
-// Beside is Spread for a partition whose buckets belong with those of another one. Where
+// beside is spread for a partition whose buckets belong with those of another one. Where
 // that has replicas on backends that are not among nodes, others stand in.
-func Beside(nodes []Node, other *meta.Partition, n int) [][]int64 {
-	if n > len(nodes) {
-		return nil
-	}
-	nodes = slices.Clone(nodes)
+func beside(nodes []Node, other *meta.Partition, n int) [][]int64 {
 	out := make([][]int64, len(other.Tablets))
 	for b, tablet := range other.Tablets {
 		var set []*Node
@@ -70,12 +51,19 @@ func Beside(nodes []Node, other *meta.Partition, n int) [][]int64 {
 		for len(set) < n {
 			set = append(set, pick(nodes, set, nil))
 		}
-		for _, node := range set[:n] {
-			node.Replicas++
-			out[b] = append(out[b], node.ID)
-		}
+		out[b] = assign(set[:n])
 	}
 	return out
+}
+
+// assign counts a tablet's replicas on their nodes, the primary first, and returns the ids of those.
+func assign(set []*Node) (ids []int64) {
+	set[0].Primaries++
+	for _, node := range set {
+		node.Replicas++
+		ids = append(ids, node.ID)
+	}
+	return ids
 }
 
 // pick is the node that suits a tablet best whose replicas are in set, nil if

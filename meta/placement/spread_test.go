@@ -30,7 +30,7 @@ func TestSpread(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if got := fmt.Sprint(Spread(tt.nodes, tt.buckets, tt.n)); got != tt.want {
+			if got := fmt.Sprint(Choose(slices.Clone(tt.nodes), nil, tt.buckets, tt.n)); got != tt.want {
 				t.Errorf("placed on %s, want %s", got, tt.want)
 			}
 		})
@@ -57,12 +57,9 @@ func TestSpreadHolds(t *testing.T) {
 		}
 		n := rapid.IntRange(1, len(nodes)).Draw(t, "n")
 		buckets := rapid.IntRange(1, 40).Draw(t, "buckets")
-		before := slices.Clone(nodes)
-		got := Spread(nodes, buckets, n)
-		if !slices.Equal(nodes, before) {
-			t.Fatal("the input was changed")
-		}
-		if !reflect.DeepEqual(got, Spread(nodes, buckets, n)) {
+		counted := slices.Clone(nodes)
+		got := Choose(counted, nil, buckets, n)
+		if !reflect.DeepEqual(got, Choose(slices.Clone(nodes), nil, buckets, n)) {
 			t.Fatal("a second call differs")
 		}
 		if len(got) != buckets {
@@ -74,6 +71,13 @@ func TestSpreadHolds(t *testing.T) {
 			primaries[tablet[0]]++
 			for _, id := range tablet {
 				replicas[id]++
+			}
+		}
+		for i, want := range nodes {
+			want.Replicas += replicas[want.ID]
+			want.Primaries += primaries[want.ID]
+			if counted[i] != want {
+				t.Fatalf("the input was changed to %+v, want %+v", counted[i], want)
 			}
 		}
 		if even {
