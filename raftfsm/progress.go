@@ -37,6 +37,8 @@ type member struct {
 	snapshots int64
 	// failsSince is when the messages with entries began to go unanswered, zero if the last one was answered.
 	failsSince time.Time
+	// back is closed by its next answer. It is nil unless somebody waits for that.
+	back chan struct{}
 }
 
 func newProgress() *progress { return &progress{members: map[raft.ServerID]*member{}} }
@@ -68,6 +70,10 @@ func (p *progress) answered(id raft.ServerID, r *raft.AppendEntriesRequest, a *r
 	defer p.mu.Unlock()
 	m := p.of(id)
 	m.heard = time.Now()
+	if m.back != nil {
+		close(m.back)
+		m.back = nil
+	}
 	if len(r.Entries) > 0 {
 		m.failsSince = time.Time{}
 	}
@@ -87,6 +93,26 @@ func (p *progress) unanswered(id raft.ServerID, sent time.Time) {
 	defer p.mu.Unlock()
 	if m := p.of(id); m.failsSince.IsZero() {
 		m.failsSince = sent
+	}
+}
+
+// awaitAnswer returns when a member answers, or soon after this node has ceased to lead. Raft pauses after each message
+// with entries that failed, twice as long each time, up to ten seconds: a frontend that is back would wait for the log
+// so long. So such a message fails only when the member answers heartbeats again.
+func (p *progress) awaitAnswer(id raft.ServerID, leads func() bool) {
+	p.mu.Lock()
+	m := p.of(id)
+	if m.back == nil {
+		m.back = make(chan struct{})
+	}
+	back := m.back
+	p.mu.Unlock()
+	for leads() {
+		select {
+		case <-back:
+			return
+		case <-time.After(time.Second):
+		}
 	}
 }
 

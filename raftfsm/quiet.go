@@ -68,3 +68,8 @@ func (q *agreements) note(id raft.ServerID, m *raft.AppendEntriesRequest, accept
 		a.answered = time.Now()
 	}
 }
+
+// isHeartbeat reports whether a message is a heartbeat, as raft tells them apart.
+func isHeartbeat(m *raft.AppendEntriesRequest) bool {
+	return m.PrevLogEntry == 0 && m.PrevLogTerm == 0 && len(m.Entries) == 0 && m.LeaderCommitIndex == 0
+}

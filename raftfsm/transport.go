@@ -47,10 +47,9 @@ type transport struct {
 	committed chan Committed
 	// watchdog silences a leader whose disk hangs; progress is what it knows of the
 	// others.
-	watchdog    *diskWatchdog
-	progress    *progress
-	unreachable *unreachable
-	agreements  agreements
+	watchdog   *diskWatchdog
+	progress   *progress
+	agreements agreements
 	// notifying has the empty messages that are on their way in the background.
 	notifying sync.WaitGroup
 	// admitted is set once this member may take part, and so may be elected.
@@ -92,7 +91,7 @@ var errNotAdmitted = errors.New("this frontend does not know yet whether it may 
 func newTransport(w wire) *transport {
 	return &transport{
 		wire: w, lease: &lease{}, heard: make(chan raft.RPC), committed: make(chan Committed, 1),
-		watchdog: newDiskWatchdog(), progress: newProgress(), unreachable: newUnreachable(),
+		watchdog: newDiskWatchdog(), progress: newProgress(),
 	}
 }
 
@@ -173,7 +172,7 @@ func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, m *ra
 	}
 	err := t.send(id, to, m, answer)
 	if err != nil && !isHeartbeat(m) {
-		t.unreachable.wait(id, t.watchdog.leads)
+		t.progress.awaitAnswer(id, t.watchdog.leads)
 	}
 	return err
 }
@@ -189,7 +188,6 @@ func (t *transport) send(id raft.ServerID, to raft.ServerAddress, m *raft.Append
 		}
 		return err
 	}
-	t.unreachable.answered(id)
 	t.progress.answered(id, m, answer)
 	if answer.Success {
 		t.lease.answered(id, m.Term, sent)
