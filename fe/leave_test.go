@@ -19,7 +19,7 @@ func TestAVoterHasNotLeft(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rc := raftfsm.DefaultConfig()
+	var rc raftfsm.Config
 	rc.InMemory, rc.ServerID, rc.Listener, rc.Self, rc.Logger = true, "fe", l, peer.NewSelf("token"), slog.New(slog.DiscardHandler)
 	rc.Find = func(string) []string { return []string{l.Addr().String()} }
 	rc.Fatal = func(err error) { t.Error(err) }

@@ -101,7 +101,7 @@ func Configure(c *conf.FE, at Place) (Config, error) {
 	}
 	// A backend in the same process sets its own limit afterwards.
 	duck.CapProcess(machine.Memory() / 10 * 9)
-	rc := raftfsm.DefaultConfig()
+	var rc raftfsm.Config
 	rc.Dir, rc.Listener = dir, at.RaftListener
 	election := time.Duration(c.Election.Get()) * time.Millisecond
 	rc.HeartbeatTimeout, rc.ElectionTimeout, rc.LeaderLease = election, election, election*4/5

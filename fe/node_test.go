@@ -30,7 +30,7 @@ func TestAStartEndsWithWhatFails(t *testing.T) {
 	defer pool.Close()
 	broken := listen(t)
 	broken.Close()
-	rc := raftfsm.DefaultConfig()
+	var rc raftfsm.Config
 	rc.InMemory, rc.ServerID = true, "fe"
 	rc.Listener = listen(t)
 	_, err := Start(ctx, Config{

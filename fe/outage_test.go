@@ -18,7 +18,7 @@ import (
 func TestALoginThatBeginsBeforeTheAccountsAreKnown(t *testing.T) {
 	pool := peer.NewPool(peer.NewSelf("token"), nil)
 	defer pool.Close()
-	rc := raftfsm.DefaultConfig()
+	var rc raftfsm.Config
 	rc.InMemory, rc.ServerID = true, "fe"
 	rc.Listener = listen(t)
 	n, err := Start(t.Context(), Config{

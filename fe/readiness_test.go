@@ -89,7 +89,7 @@ func TestAClientIsSentAway(t *testing.T) {
 		}
 		return l
 	}
-	rc := raftfsm.DefaultConfig()
+	var rc raftfsm.Config
 	rc.InMemory, rc.ServerID, rc.Listener = true, "fe", listen()
 	pool := peer.NewPool(peer.NewSelf(""), nil)
 	defer pool.Close()

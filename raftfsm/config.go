@@ -14,7 +14,15 @@ import (
 	"dorisgo/rpc/peer"
 )
 
-// Config is what a Node is opened with.
+const (
+	// storeBound is how long a call of the log store may take.
+	storeBound = 10 * time.Second
+	// maxEnqueue is how long a proposal waits to be taken by raft, and
+	// proposeBound how long for its decision if the context has no deadline.
+	maxEnqueue, proposeBound = 5 * time.Second, 30 * time.Second
+)
+
+// Config is what a Node is opened with. Timers and sizes that are 0 get their defaults.
 type Config struct {
 	// Dir holds identity, log and snapshots. Unused if InMemory.
 	Dir string
@@ -77,11 +85,6 @@ type Config struct {
 	// CommitTimeout is how late the others learn that an entry of an idle leader is
 	// committed, twice as much at most.
 	CommitTimeout time.Duration
-	// StoreBound is how long a call of the log store may take.
-	StoreBound time.Duration
-	// EnqueueBound is how long a proposal waits to be taken by raft, and
-	// ProposeBound how long for its decision if the context has no deadline.
-	EnqueueBound, ProposeBound time.Duration
 	// SnapshotEntries and SnapshotBytes of log since the last snapshot make a
 	// new one. TrailingEntries stay in the log after it, up to 1.25 times SnapshotBytes: that
 	// reaches back to the snapshot before, in case the new one is damaged.
@@ -103,29 +106,16 @@ type Memory struct {
 	dir       directory
 }
 
-// DefaultConfig has every bound and timer, and nothing else.
-func DefaultConfig() Config {
-	return Config{
-		HeartbeatTimeout: 500 * time.Millisecond, ElectionTimeout: 500 * time.Millisecond, LeaderLease: 400 * time.Millisecond,
-		CommitTimeout: 5 * time.Millisecond, StoreBound: 10 * time.Second, EnqueueBound: 5 * time.Second, ProposeBound: 30 * time.Second,
-		SnapshotEntries: 8192, TrailingEntries: 20_000, SnapshotBytes: 32 << 20, SnapshotInterval: time.Minute,
-	}
-}
-
 // withDefaults fills zero bounds and timers.
 func (c Config) withDefaults() Config {
-	d := DefaultConfig()
-	c.HeartbeatTimeout = cmp.Or(c.HeartbeatTimeout, d.HeartbeatTimeout)
-	c.ElectionTimeout = cmp.Or(c.ElectionTimeout, max(d.ElectionTimeout, c.HeartbeatTimeout))
-	c.LeaderLease = cmp.Or(c.LeaderLease, min(d.LeaderLease, c.HeartbeatTimeout))
-	c.CommitTimeout = cmp.Or(c.CommitTimeout, d.CommitTimeout)
-	c.StoreBound = cmp.Or(c.StoreBound, d.StoreBound)
-	c.EnqueueBound = cmp.Or(c.EnqueueBound, d.EnqueueBound)
-	c.ProposeBound = cmp.Or(c.ProposeBound, d.ProposeBound)
-	c.SnapshotEntries = cmp.Or(c.SnapshotEntries, d.SnapshotEntries)
-	c.TrailingEntries = cmp.Or(c.TrailingEntries, d.TrailingEntries)
-	c.SnapshotBytes = cmp.Or(c.SnapshotBytes, d.SnapshotBytes)
-	c.SnapshotInterval = cmp.Or(c.SnapshotInterval, d.SnapshotInterval)
+	c.HeartbeatTimeout = cmp.Or(c.HeartbeatTimeout, 500*time.Millisecond)
+	c.ElectionTimeout = cmp.Or(c.ElectionTimeout, max(500*time.Millisecond, c.HeartbeatTimeout))
+	c.LeaderLease = cmp.Or(c.LeaderLease, min(400*time.Millisecond, c.HeartbeatTimeout))
+	c.CommitTimeout = cmp.Or(c.CommitTimeout, 5*time.Millisecond)
+	c.SnapshotEntries = cmp.Or(c.SnapshotEntries, 8192)
+	c.TrailingEntries = cmp.Or(c.TrailingEntries, 20_000)
+	c.SnapshotBytes = cmp.Or(c.SnapshotBytes, 32<<20)
+	c.SnapshotInterval = cmp.Or(c.SnapshotInterval, time.Minute)
 	c.MinLevel = cmp.Or(c.MinLevel, meta.MinLevel)
 	c.FeatureLevel = cmp.Or(c.FeatureLevel, c.MinLevel)
 	c.startSilence = cmp.Or(c.startSilence, startSilence)

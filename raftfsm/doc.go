@@ -14,7 +14,7 @@
 //   - Apply touches the State alone and wakes watchers through channels that
 //     never block it.
 //   - A leader's duties start after a Barrier in its term and end with it.
-//   - Every wait has a bound: the caller's context or one of Config.
+//   - Every wait has a bound: the caller's context or one of config.go.
 //   - A leader whose disk hangs falls silent, so that another one is elected
 //     (watchdog.go, TestFailover); what live members need stays in its log
 //     (progress.go).

@@ -126,7 +126,7 @@ func (n *Node) beginTerm(ctx context.Context) {
 
 // barrier waits until every entry before it is applied.
 func (n *Node) barrier(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, n.cfg.ProposeBound)
+	ctx, cancel := context.WithTimeout(ctx, proposeBound)
 	defer cancel()
 	return wait(ctx, n.untilClosed(n.raft.Barrier(n.enqueueBound(ctx))))
 }

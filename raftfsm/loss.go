@@ -117,7 +117,7 @@ func (n *Node) awaitConfirmation(ctx context.Context, c meta.Command) error {
 		n.Confirm()
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, n.cfg.ProposeBound)
+	ctx, cancel := context.WithTimeout(ctx, proposeBound)
 	defer cancel()
 	for {
 		changed, alive := n.CatalogChanged(), false

@@ -113,7 +113,7 @@ func (n *Node) start() error {
 		return err
 	}
 	watched := &watchedStore{
-		store: stores, bound: n.cfg.StoreBound, fail: n.fatal, ctx: n.ctx, logger: n.cfg.Logger, watchdog: n.transport.watchdog,
+		store: stores, bound: storeBound, fail: n.fatal, ctx: n.ctx, logger: n.cfg.Logger, watchdog: n.transport.watchdog,
 		needed: n.needed, trailingEntries: n.cfg.TrailingEntries, trailingBytes: n.cfg.SnapshotBytes * 5 / 4,
 	}
 	cache, err := raft.NewLogCache(512, watched)

@@ -69,7 +69,7 @@ func (n *Node) ProposeAndBegin(ctx context.Context, c meta.Command, next *meta.B
 	}
 	if _, ok := ctx.Deadline(); !ok {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, n.cfg.ProposeBound)
+		ctx, cancel = context.WithTimeout(ctx, proposeBound)
 		defer cancel()
 	}
 	p := &proposal{command: c, data: data, gaveUp: ctx.Done()}
@@ -157,7 +157,7 @@ var errHalted = errors.New("this frontend stopped applying changes")
 // enqueueBound is how long raft may take to accept a proposal: not longer than
 // the context allows, and at least a moment, since 0 means for ever.
 func (n *Node) enqueueBound(ctx context.Context) time.Duration {
-	bound := n.cfg.EnqueueBound
+	bound := maxEnqueue
 	if d, ok := ctx.Deadline(); ok {
 		bound = min(bound, time.Until(d))
 	}

@@ -61,7 +61,7 @@ func (n *Node) submitShared(e *sharedEntry) {
 			wanted = append(wanted, p)
 		}
 	}
-	for i, a := range n.submit(wanted, n.cfg.EnqueueBound) {
+	for i, a := range n.submit(wanted, maxEnqueue) {
 		wanted[i].answer = a
 	}
 }

@@ -190,7 +190,7 @@ func (c *Cluster) startFrontend(ctx context.Context, i int, rpc net.Listener, po
 		return errors.Join(err, raft.Close())
 	}
 	electAfter, deadAfter := c.timers()
-	rc := raftfsm.DefaultConfig()
+	var rc raftfsm.Config
 	rc.InMemory, rc.ServerID, rc.Listener = true, "fe"+strconv.Itoa(i), raft
 	rc.HeartbeatTimeout, rc.ElectionTimeout, rc.LeaderLease = electAfter, electAfter, electAfter
 	cfg := fe.Config{
