@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/hashicorp/raft"
 
@@ -72,15 +71,8 @@ func (n *Node) Lacks(m logmark.Mark) bool {
 	return m.Index > n.fsm.restored.Load() || len(n.Members()) == 1
 }
 
-// confirmation holds back the commands of a leader that has just started on its directory, until a backend
-// has compared that directory with what it remembers. Otherwise older metadata would give out ids again.
-type confirmation struct {
-	once sync.Once
-	done chan struct{}
-}
-
 // Confirm records that a backend has seen nothing that this node's metadata lacks.
-func (n *Node) Confirm() { n.confirmed.once.Do(func() { close(n.confirmed.done) }) }
+func (n *Node) Confirm() { n.confirmedOnce.Do(func() { close(n.confirmed) }) }
 
 // needsConfirmation is false for the commands that a leader needs before a backend can report.
 func needsConfirmation(c meta.Command) bool {
@@ -106,7 +98,7 @@ func (n *Node) isVouchedFor() bool {
 // dead: no tablet can be placed or written then, and each backend is compared before it counts as alive again.
 func (n *Node) awaitConfirmation(ctx context.Context, c meta.Command) error {
 	select {
-	case <-n.confirmed.done:
+	case <-n.confirmed:
 		return nil
 	default:
 	}
@@ -126,7 +118,7 @@ func (n *Node) awaitConfirmation(ctx context.Context, c meta.Command) error {
 			return nil
 		}
 		select {
-		case <-n.confirmed.done:
+		case <-n.confirmed:
 			return nil
 		case <-changed:
 		case <-n.ctx.Done():

@@ -60,7 +60,10 @@ type Node struct {
 	// hashed is the newest hash of the State, nil before the first.
 	hashed atomic.Pointer[stateHash]
 
-	confirmed confirmation
+	// Until confirmed is closed, a leader that has just started on its directory holds back its commands. A backend must
+	// first compare that directory with what it remembers, or older metadata would give out ids again.
+	confirmed     chan struct{}
+	confirmedOnce sync.Once
 	// failure is why this node has stopped, nil while it runs.
 	failure atomic.Pointer[error]
 	// snapshotCatalog is the catalog's index at the last snapshot that a change of the catalog has caused.
@@ -95,7 +98,7 @@ func Open(cfg Config) (*Node, error) {
 	n.shared = batch.New[struct{}](batch.Options[sharedEntry]{Run: n.submitShared, Enough: enoughCommands})
 	n.backendIndexes = newRounds(n.ctx, n.askBackends)
 	n.holder.used = make(chan struct{}, 1)
-	n.confirmed.done = make(chan struct{})
+	n.confirmed = make(chan struct{})
 	n.confirmations = newRounds(n.ctx, n.confirmLeader)
 	n.readIndexes = newRounds(n.ctx, n.askReadIndex)
 	if err := n.start(); err != nil {
@@ -221,15 +224,14 @@ func (n *Node) fatal(err error) {
 // takeSnapshots takes a snapshot when the log has grown by SnapshotBytes, so that few large entries
 // do not fill the disk before many small ones would. It also calls saveCatalog once in each SnapshotInterval.
 func (n *Node) takeSnapshots() {
-	interval := time.NewTicker(n.cfg.SnapshotInterval)
-	defer interval.Stop()
+	interval := time.Tick(n.cfg.SnapshotInterval)
 	for {
 		select {
 		case <-n.ctx.Done():
 			return
 		case <-n.fsm.full:
 			n.takeSnapshot(n.ctx)
-		case <-interval.C:
+		case <-interval:
 			n.saveCatalog(n.ctx)
 		}
 	}

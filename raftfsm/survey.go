@@ -2,6 +2,7 @@ package raftfsm
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -136,18 +137,14 @@ func (s *survey) readBolt() error {
 		votesBucket: func(key, value []byte) { s.votes[string(key)] = bytes.Clone(value) },
 		entriesBucket: func(key, value []byte) {
 			e, err := decodeBoltEntry(key, value)
-			switch {
-			case err != nil && badEntry == nil:
-				badEntry = err
-			case err == nil:
+			badEntry = cmp.Or(badEntry, err)
+			if err == nil {
 				s.add(e)
 			}
 		},
 	})
-	if err != nil {
+	if err := cmp.Or(err, badEntry); err != nil {
 		s.noteBolt(err)
-	} else if badEntry != nil {
-		s.noteBolt(badEntry)
 	}
 	return nil
 }
