@@ -5,11 +5,13 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"dorisgo/fe/upkeep"
+	"dorisgo/internal/parallel"
 	"dorisgo/internal/retry"
 	"dorisgo/internal/turns"
 	"dorisgo/meta"
@@ -112,18 +114,13 @@ func (x *Indexer) running(j *indexJob) (ok bool) {
 }
 
 // run does all that can be done, and returns one of the errors.
-func (x *Indexer) run(ctx context.Context, j *indexJob) (failed error) {
-	results := make(chan error)
-	for be, requests := range j.requests {
-		go func() { results <- x.runOn(ctx, j, be, requests) }()
-	}
-	for range len(j.requests) {
-		failed = cmp.Or(failed, <-results)
-	}
-	return failed
+func (x *Indexer) run(ctx context.Context, j *indexJob) error {
+	errs := parallel.Map(slices.Collect(maps.Keys(j.requests)), func(be *meta.Backend) error { return x.runOn(ctx, j, be) })
+	return cmp.Or(errs...)
 }
 
-func (x *Indexer) runOn(ctx context.Context, j *indexJob, be *meta.Backend, requests []*bepb.BuildIndexRequest) (failed error) {
+func (x *Indexer) runOn(ctx context.Context, j *indexJob, be *meta.Backend) (failed error) {
+	requests := j.requests[be]
 	queue, _ := x.turns.LoadOrStore(be.ID, &turns.Queue{})
 	turn := turns.Job{DB: j.dbID, Table: j.tableID, Wanted: func() bool { return x.running(j) }}
 	for i := 0; i < len(requests) && ctx.Err() == nil && x.running(j); i++ {
