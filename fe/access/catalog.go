@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -47,8 +48,7 @@ type Catalog struct {
 	Variables map[string]string
 	Logger    *slog.Logger
 
-	globals atomic.Pointer[globals]
-	cached  atomic.Pointer[Snapshot]
+	cached atomic.Pointer[Snapshot]
 }
 
 // RefreshDefinitions is TryCatchUp for accounts, settings and the definitions of tables. Versions and transactions may still lag.
@@ -62,30 +62,14 @@ func (c *Catalog) RefreshDefinitions(ctx context.Context) error {
 // HasLease reports whether accounts, settings and the definitions of tables are current by a catalog lease.
 func (c *Catalog) HasLease() bool { return c.Leased != nil && c.Leased() }
 
-type globals struct {
-	index  uint64
-	values *session.Globals
-}
-
 // Globals are the current global variables.
-func (c *Catalog) Globals() *session.Globals {
-	old := c.globals.Load()
-	var vars map[string]string
-	var index uint64
-	c.View(func(st *meta.State) {
-		index = st.CatalogIndex()
-		if old == nil || old.index != index {
-			vars = st.GlobalVars()
-		}
-	})
-	if old != nil && old.index == index {
-		return old.values
-	}
+func (c *Catalog) Globals() *session.Globals { return c.Snapshot().globals() }
+
+func (c *Catalog) parseGlobals(vars map[string]string) *session.Globals {
 	values, err := session.NewGlobals(vars, c.Variables)
 	if err != nil {
 		c.Logger.Warn("ignoring global variables that this version does not know", "err", err)
 	}
-	c.globals.Store(&globals{index: index, values: values})
 	return values
 }
 
@@ -111,8 +95,8 @@ func (c *Catalog) Past(t *meta.Table, now time.Time) ([]*meta.Partition, error) 
 	return partition.Past(t, now.In(zone))
 }
 
-// Snapshot is what every INSERT needs of the catalog, without its lock: backends and accounts. It
-// is replaced when the catalog changes, and never modified.
+// Snapshot is what every INSERT needs of the catalog, without its lock: backends, accounts and global variables.
+// It is replaced when the catalog changes, and never modified.
 type Snapshot struct {
 	// Index is the catalog's; applied is a log index whose state was seen to have it.
 	Index, applied uint64
@@ -123,6 +107,8 @@ type Snapshot struct {
 	roles    map[string]*meta.Role
 	// Zones has those of the frontends, by server id.
 	Zones map[string]string
+	// globals parses them at its first call, outside the lock.
+	globals func() *session.Globals
 }
 
 // User implements priv.Accounts.
@@ -146,6 +132,8 @@ func (c *Catalog) Snapshot() *Snapshot {
 			return
 		}
 		set = &Snapshot{applied: applied, Index: st.CatalogIndex(), Backends: map[int64]*meta.Backend{}, Users: map[string]*meta.User{}, roles: map[string]*meta.Role{}}
+		vars := st.GlobalVars()
+		set.globals = sync.OnceValue(func() *session.Globals { return c.parseGlobals(vars) })
 		set.Zones = map[string]string{}
 		for _, f := range st.Frontends() {
 			set.Zones[f.ID] = f.Site.Zone

@@ -49,6 +49,9 @@ func New(t *testing.T, level uint32) *Leader {
 // IsLeader is always true.
 func (*Leader) IsLeader() bool { return true }
 
+// AppliedIndex is that of the last command.
+func (l *Leader) AppliedIndex() uint64 { return meta.Read(l, (*meta.State).Index) }
+
 // View locks the State for f.
 func (l *Leader) View(f func(*meta.State)) {
 	l.mu.Lock()
