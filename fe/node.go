@@ -347,7 +347,7 @@ func (n *Node) wire(members *member.Members) {
 	routines := &routineload.Jobs{Node: n.Raft, Dial: n.Backends.Dial, WhiteList: cfg.KafkaBrokers, Router: &n.router, Logger: n.log}
 	n.catalog = &access.Catalog{Node: n.Raft, Leased: n.Raft.HasCatalogLease, SchemaTable: show.SchemaTable, Variables: variables, Logger: n.log}
 	backups.Zone = n.catalog.Zone
-	env := upkeep.Env{Catalog: n.catalog, Changer: n.changer, Reports: n.Reports, Limits: func() upkeep.Limits { return cfg.Limits().Upkeep() }, Logger: n.log}
+	env := upkeep.Env{Catalog: n.catalog, Changer: n.changer, Reports: n.Reports, Limits: func() upkeep.Limits { return cfg.Limits().Limits }, Logger: n.log}
 	n.partitions = partitions.New(env, func(id int64) bool { return !n.router.Health().HasRoom(id) })
 	n.Retention = &retention.Keeper{Env: env, Backends: n.Backends, Clock: &wallclock.Clock{Node: n.Raft, Logger: n.log}, AddDue: n.partitions.AddDue}
 	n.Histories = &history.Keeper{Env: env, Place: n.partitions.Place, Every: cmp.Or(cfg.HistoryEvery, time.Second)}

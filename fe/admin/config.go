@@ -3,7 +3,6 @@ package admin
 import (
 	"context"
 	"slices"
-	"time"
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/autotable"
@@ -20,20 +19,14 @@ type Settings interface {
 
 // Limits are the configuration keys that statements depend on.
 type Limits struct {
+	upkeep.Limits
 	// ReplicationNum, IntervalMs and DataBytes are those of tables that name
 	// none.
 	ReplicationNum, IntervalMs, DataBytes int32
-	// MaxBuckets is max_bucket_num_per_partition.
-	MaxBuckets int
-	// MaxAutoPartitions is max_auto_partition_num.
-	MaxAutoPartitions int
 	// Auto bounds what direct writes create.
 	Auto autotable.Limits
 	// MaxRoutineLoads is max_routine_load_job_num.
 	MaxRoutineLoads int
-	// KeepPartitions is dynamic_partition_enable, KeepPartitionsEvery its interval.
-	KeepPartitions      bool
-	KeepPartitionsEvery time.Duration
 	// WaitGroups is wait_internal_group_commit_finish: async becomes sync.
 	WaitGroups bool
 	// OutfileToLocal is enable_outfile_to_local, S3Endpoints s3_load_endpoint_white_list.
@@ -43,43 +36,28 @@ type Limits struct {
 	SkipRootLock, SkipLocalAuth bool
 }
 
-// Upkeep returns the keys that upkeep depends on.
-func (l Limits) Upkeep() upkeep.Limits {
-	return upkeep.Limits{MaxBuckets: l.MaxBuckets, MaxAutoPartitions: l.MaxAutoPartitions, KeepPartitions: l.KeepPartitions, KeepPartitionsEvery: l.KeepPartitionsEvery}
-}
-
-func (s *request) adminSet(st *ddl.AdminSetConfig) (meta.Command, error) {
+func (s *request) adminSet(ctx context.Context, st *ddl.AdminSetConfig) error {
 	if len(st.Config) != 1 {
-		return nil, doriserr.New(doriserr.Analysis, "config parameter size is not equal to 1")
+		return doriserr.New(doriserr.Analysis, "config parameter size is not equal to 1")
 	}
-	return s.setConfig(st.Config[0].Key, st.Config[0].Value)
+	return s.SetConfig(ctx, st.Config[0].Key, st.Config[0].Value)
 }
 
-// SetConfig changes a configuration key of this FE or, if it is cluster-wide, of all.
+// SetConfig changes a configuration key of this FE or, if it is cluster-wide, of all. That counts once its command is applied.
 func (s *Server) SetConfig(ctx context.Context, key, value string) error {
-	c, err := s.setConfig(key, value)
-	if err != nil {
-		return err
-	}
-	return s.change(ctx, c)
-}
-
-// setConfig sets a key here. A cluster-wide one counts once the command that it returns
-// is applied.
-func (s *Server) setConfig(key, value string) (meta.Command, error) {
 	if key == "commit_timeout_second" { // scripts for Doris raise it; a commit here has its load's timeout
-		return nil, nil
+		return nil
 	}
 	if err := s.Settings.Set(key, value); err != nil {
-		return nil, err
+		return err
 	}
 	if !slices.Contains(meta.ConfigKeys, key) {
-		return nil, nil
+		return nil
 	}
 	for _, kv := range s.Settings.List() {
 		if kv[0] == key {
-			return &meta.SetConfig{Key: key, Value: kv[1]}, nil
+			return s.change(ctx, &meta.SetConfig{Key: key, Value: kv[1]})
 		}
 	}
-	return nil, doriserr.New(doriserr.Internal, "key %s is the cluster's and not the frontend's", key)
+	return doriserr.New(doriserr.Internal, "key %s is the cluster's and not the frontend's", key)
 }

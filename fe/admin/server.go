@@ -92,6 +92,8 @@ func (s *request) run(ctx context.Context, stmt ddl.Statement, sql string) error
 		return s.alterDefinition(ctx, st)
 	case *ddl.AdminCompactTable:
 		return s.compactTable(ctx, st)
+	case *ddl.AdminSetConfig:
+		return s.adminSet(ctx, st)
 	case *ddl.AdminCleanTrash:
 		return s.cleanTrash(ctx, st)
 	case *ddl.CreateRepository, *ddl.DropRepository, *ddl.DropSnapshot, *ddl.Backup, *ddl.GlobalBackup, *ddl.CancelBackup:
@@ -166,8 +168,6 @@ func (s *request) catalogCommand(stmt ddl.Statement) (meta.Command, error) {
 		return s.grant(st)
 	case *ddl.GrantRoles:
 		return s.grantRoles(st)
-	case *ddl.AdminSetConfig:
-		return s.adminSet(st)
 	case *ddl.CleanLabel:
 		return s.cleanLabel(st)
 	case *ddl.AlterSystem:

@@ -225,7 +225,7 @@ func start(t *testing.T) (*world, func(user string) func(stmt string) (*client.R
 		LowOnSpace: func() error { return nil }, Leaderless: func() bool { return false }, Faults: func() []backends.Fault { return nil },
 		SenderNotices: func() []*fepb.SenderNotice { return nil }, Metadata: func() capacity.Usage { return capacity.Usage{} },
 	}
-	env := upkeep.Env{Catalog: catalog, Changer: w, Reports: w.reports, Limits: func() upkeep.Limits { return w.limits.Upkeep() }, Logger: log}
+	env := upkeep.Env{Catalog: catalog, Changer: w, Reports: w.reports, Limits: func() upkeep.Limits { return w.limits.Limits }, Logger: log}
 	histories := &history.Keeper{Env: env}
 	s := New(Config{
 		Catalog: catalog, Cluster: facts, Limits: limits, Logger: log,

@@ -35,11 +35,13 @@ type Changer interface {
 	Change(ctx context.Context, c meta.Command) (meta.Result, error)
 }
 
-// Limits are the configuration keys about partitions. admin.Limits describes them.
+// Limits are the configuration keys about partitions.
 type Limits struct {
+	// MaxBuckets is max_bucket_num_per_partition, and MaxAutoPartitions max_auto_partition_num.
 	MaxBuckets, MaxAutoPartitions int
-	KeepPartitions                bool
-	KeepPartitionsEvery           time.Duration
+	// KeepPartitions is dynamic_partition_enable, KeepPartitionsEvery its interval.
+	KeepPartitions      bool
+	KeepPartitionsEvery time.Duration
 }
 
 // Env is the cluster as upkeep sees it.
