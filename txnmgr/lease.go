@@ -109,7 +109,9 @@ func (m *Manager) proposeInOrder(ctx context.Context, c meta.Command, ended <-ch
 	for {
 		res, err := m.proposeAndHandOver(ctx, c)
 		if commit, ok := c.(*meta.CommitTxn); ok && commit.Draft != nil && errors.Is(err, txn.ErrLeaseHeld) {
-			return m.proposeDraftInLine(ctx, commit, ended)
+			// A draft that would wait long is refused. Its loads then begin transactions, which their clients can look up and cancel.
+			w := &waiter{uses: []txn.Use{{TableID: commit.Draft.TableID}}}
+			return m.proposeInLine(ctx, c, w, ended, time.Now().Add(draftLeaseWait))
 		}
 		if errors.Is(err, txn.ErrLeaseHeld) {
 			res, err = m.proposeInLine(ctx, c, &waiter{uses: res.Txn.Tables()}, ended, time.Time{})
@@ -131,12 +133,6 @@ func awaitedBy(s *meta.State, c meta.Command, t *txn.Txn) ([]*txn.Txn, []txn.Use
 	}
 	uses := []txn.Use{{TableID: t.TableID, Read: true}}
 	return s.LeaseAwaits(&meta.BeginTxn{Uses: uses, Barrier: t.Barrier}), uses
-}
-
-// proposeDraftInLine refuses a draft that would wait long for a lease. Its loads then begin transactions,
-// which their clients can look up and cancel.
-func (m *Manager) proposeDraftInLine(ctx context.Context, c *meta.CommitTxn, ended <-chan struct{}) (meta.Result, error) {
-	return m.proposeInLine(ctx, c, &waiter{uses: []txn.Use{{TableID: c.Draft.TableID}}}, ended, time.Now().Add(draftLeaseWait))
 }
 
 // proposeInLine proposes c once no lease and no earlier waiter clashes with w. The wait ends at until, unless that is

@@ -111,9 +111,6 @@ func (s *request) hashes(p ddl.Password) (native, sha2 []byte, err error) {
 			return nil, nil, err
 		}
 	}
-	if p.Text == "" {
-		return nil, nil, nil
-	}
 	if p.Hashed {
 		native, err = priv.ParseHashText(p.Text)
 		return native, nil, err
