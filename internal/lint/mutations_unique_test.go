@@ -30,7 +30,7 @@ var uniqueMutations = []mutation{
 	{"points: no group is passed", "meta/txn/order.go", `r.Partial || r.Unranked`, `r.Partial`, "test/sim", "TestACorrectionWinsAcrossAFailover"},
 	{"merge-on-write: versions in order", "storage/publish.go", `if p.Version > published+1 {`, `if false {`, "storage", "TestUniqueModel"},
 	{"merge-on-write: no merge past visible", "storage/replica/merge.go", `t.belowHole(visible)`, `t.belowHole(max(visible, published))`, "storage", "TestUniqueModel"},
-	{"merge-on-write: merged rows keep their addresses", "storage/rowio/deadrows.go", `rs.Seq, position+i))`, `rs.Seq, position+b.Rows()-1-i))`, "storage", "TestUniqueModel"},
+	{"merge-on-write: merged rows keep their addresses", "storage/rowio/deadrows.go", `rs.Seq, position+i)`, `rs.Seq, position+b.Rows()-1-i)`, "storage", "TestUniqueModel"},
 	{"merge-on-write: a clone builds a new generation", "storage/replica/clone.go", `t.index(t.indexGen + 1)`, `t.index(t.indexGen)`, "storage", "TestUniqueModel"},
 	{"merge-on-write: a fill looks again after its lookups", "storage/holes.go", `fillFrom(p, t) != hole`, `hole == 0`, "storage", "TestWritesBesideAFill"},
 	{"merge-on-write: a late query gets no newer dead rows", "storage/rowio/deadcache.go", `v.version <= version`, `version > 0`, "storage", "TestUniqueModel"},

@@ -63,11 +63,11 @@ type File struct {
 	// field_id in it.
 	Columns    []value.Column
 	Start, End int64
-	// Keys is set if only some rows are to be read. It has their key columns, by which a reader can skip most of the file.
-	// Either Positions has their row numbers, ascending, or Addresses their values of AddressColumns.
-	Keys      *block.Block
+	// Keys is set if only some rows are to be read. It has their encoded keys, by which a reader can skip most of the file.
+	// Either Positions has their row numbers, or Addresses their values of AddressColumns. Keys and Positions ascend.
+	Keys      []string
 	Positions []uint32
-	Addresses *block.Block
+	Addresses map[[2]int64]bool
 	// Without, unless the tablet is UNIQUE, are the predicates of later DELETEs. Readers must
 	// leave out the rows that match one; Rows includes them.
 	Without []block.Predicate

@@ -112,9 +112,13 @@ func TestReadSomeRows(t *testing.T) {
 	}
 	file := tf.of(stored, rows)
 	listed := []int32{0, 1 + r.Int32N(900), 2000 + r.Int32N(900), 2999}
-	keys, _ := rows.Gather(listed).Project(stored, stored[:1])
-	addresses, _ := rows.Gather(listed).Project(stored, rowfile.AddressColumns)
-	bound := keys.Slice(2, 3)
+	var keys []string
+	addresses := map[[2]int64]bool{}
+	for _, row := range listed {
+		keys = append(keys, string(rows.Col(0).AppendKey(nil, int(row))))
+		addresses[[2]int64{rows.Col(len(stored) - 2).Int64(int(row)), rows.Col(len(stored) - 1).Int64(int(row))}] = true
+	}
+	bound, _ := rows.Gather(listed[2:3]).Project(stored, stored[:1])
 	cols := append(slices.Clone(stored[:2]), value.Column{UniqueID: 9, Name: "added", Type: stored[0].Type, Default: new("7")})
 	for name, tt := range map[string]struct {
 		rowfile.File

@@ -69,10 +69,10 @@ func readBlocks(ctx context.Context, f File, cols []value.Column, yield func(*bl
 // listedRows reads the rows that f.Positions or f.Addresses list, from the row groups that may have their keys.
 func listedRows(r *parquet.Reader, f File, cols []value.Column) Blocks {
 	return func(yield func(*block.Block, error) bool) {
-		l, end := newListing(f), 0
+		end := 0
 		for i, g := range r.Groups() {
 			end += g.Rows
-			rows, err := l.in(r, i, end-g.Rows)
+			rows, err := f.listedIn(r, i, end-g.Rows)
 			if err == nil && len(rows) == 0 {
 				continue
 			}
@@ -87,51 +87,21 @@ func listedRows(r *parquet.Reader, f File, cols []value.Column) Blocks {
 	}
 }
 
-// listing names rows by their positions, or by their addresses and their sorted keys.
-type listing struct {
-	positions []uint32
-	addresses map[[2]int64]bool
-	keys      []string
-	read      *block.Block
-}
-
-func newListing(f File) *listing {
-	if f.Addresses == nil {
-		return &listing{positions: f.Positions}
-	}
-	l := &listing{addresses: map[[2]int64]bool{}, read: block.New(value.Types(AddressColumns))}
-	for i := range f.Addresses.Rows() {
-		l.addresses[address(f.Addresses, i)] = true
-	}
-	for i := range f.Keys.Rows() {
-		var key []byte
-		for n := range f.Keys.NumCols() {
-			key = f.Keys.Col(n).AppendKey(key, i)
-		}
-		l.keys = append(l.keys, string(key))
-	}
-	slices.Sort(l.keys)
-	return l
-}
-
-func address(b *block.Block, row int) [2]int64 {
-	return [2]int64{b.Col(0).Int64(row), b.Col(1).Int64(row)}
-}
-
-// in returns the listed rows of a row group that begins at a position. It is called for each in turn.
-func (l *listing) in(r *parquet.Reader, group, position int) (rows []int32, _ error) {
+// listedIn returns the listed rows of a row group that begins at a position. It is called for each in turn, and uses up f.Positions.
+func (f *File) listedIn(r *parquet.Reader, group, position int) (rows []int32, _ error) {
 	g := r.Groups()[group]
-	for ; len(l.positions) > 0 && int(l.positions[0]) < position+g.Rows; l.positions = l.positions[1:] {
-		rows = append(rows, int32(int(l.positions[0])-position))
+	for ; len(f.Positions) > 0 && int(f.Positions[0]) < position+g.Rows; f.Positions = f.Positions[1:] {
+		rows = append(rows, int32(int(f.Positions[0])-position))
 	}
-	if i, _ := slices.BinarySearch(l.keys, g.Low); i == len(l.keys) || l.keys[i] > g.High {
+	if i, _ := slices.BinarySearch(f.Keys, g.Low); len(f.Addresses) == 0 || i == len(f.Keys) || f.Keys[i] > g.High {
 		return rows, nil
 	}
-	if err := r.ReadGroup(l.read, group, AddressColumns); err != nil {
+	b := block.New(value.Types(AddressColumns))
+	if err := r.ReadGroup(b, group, AddressColumns); err != nil {
 		return nil, err
 	}
 	for i := range g.Rows {
-		if l.addresses[address(l.read, i)] {
+		if f.Addresses[[2]int64{b.Col(0).Int64(i), b.Col(1).Int64(i)}] {
 			rows = append(rows, int32(i))
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -202,10 +201,7 @@ func storedColumnsOf(rs *tablet.Rowset, want []value.Column) storedColumns {
 	return s
 }
 
-func (a *Answer) fetch(ctx context.Context, rs *tablet.Rowset, rows []missingRow) (done bool, _ error) {
-	if a.from.Fetch == nil {
-		return false, nil
-	}
+func (a *Answer) readFile(ctx context.Context, rs *tablet.Rowset, rows []missingRow) error {
 	slices.SortFunc(rows, func(x, y missingRow) int { return strings.Compare(x.Key, y.Key) })
 	f := Fetch{Rowset: rs, Columns: a.decoder.Columns}
 	// A lookup may name a key several times. starts has where each key begins in rows.
@@ -229,59 +225,55 @@ func (a *Answer) fetch(ctx context.Context, rs *tablet.Rowset, rows []missingRow
 		}
 		return a.checkSize()
 	}
-	return a.from.Fetch(ctx, f)
+	if a.from.Fetch != nil {
+		if done, err := a.from.Fetch(ctx, f); done || err != nil {
+			return err
+		}
+	}
+	return a.from.Store.fetch(ctx, f)
 }
 
-func (a *Answer) readFile(ctx context.Context, rs *tablet.Rowset, rows []missingRow) error {
-	done, err := a.fetch(ctx, rs, rows)
-	if done || err != nil {
-		return err
-	}
-	places, addresses := map[string][]int{}, map[pk.Row]bool{}
-	for _, row := range rows {
-		places[row.Key], addresses[row.Row] = append(places[row.Key], row.place), true
-	}
-	f := a.from.Store.File(rs)
-	listRows(&f, rs, slices.SortedFunc(maps.Keys(addresses), pk.Row.Compare))
-	f.Keys = block.New(value.Types(rowset.Keys(rs.Columns)))
-	for key := range places {
-		if err := pk.DecodeKey(f.Keys, []byte(key)); err != nil {
-			return err
+// fetch is Reader.Fetch without a cache. It never declines.
+func (s *Store) fetch(ctx context.Context, f Fetch) error {
+	file, lacking := s.File(f.Rowset), map[string]int{}
+	file.Addresses = map[[2]int64]bool{}
+	addressed := f.Rowset.Addressed()
+	for i, row := range f.Rows {
+		file.Keys = append(file.Keys, row.Key)
+		lacking[row.Key] = i
+		if addressed {
+			file.Addresses[[2]int64{row.Version, row.N}] = true
+		} else {
+			file.Positions = append(file.Positions, row.Position())
 		}
 	}
+	slices.Sort(file.Positions)
+	file.Positions = slices.Compact(file.Positions) // a damaged index may name a row twice
 	// The rows come in any order, and their keys tell them apart.
-	cols := rowset.Keys(rs.Columns, a.decoder.Columns...)
+	cols := rowset.Keys(f.Rowset.Columns, f.Columns...)
 	keyCols := rowset.KeyColumns(cols)
 	var key []byte
-	for b, err := range a.from.Store.Codec.Read(ctx, f, cols) {
-		if err != nil {
-			return err
-		}
-		wanted, err := b.Project(cols, a.decoder.Columns)
-		if err != nil {
-			return err
-		}
-		first := a.rows.Rows()
-		a.rows.AppendBlock(wanted)
-		if err := a.checkSize(); err != nil {
-			return err
-		}
-		for i := range b.Rows() {
+	err := each(s.Codec.Read(ctx, file, cols), func(b *block.Block) error {
+		indexes := make([]int, b.Rows())
+		for i := range indexes {
 			key = b.AppendKey(key[:0], keyCols, i)
-			for n, place := range places[string(key)] {
-				if n == 0 {
-					a.order[place] = int32(first + i)
-				} else if err := a.put(place, wanted, i); err != nil {
-					return err
-				}
+			index, wanted := lacking[string(key)]
+			if !wanted {
+				return errNotInRowset(f.Rowset)
 			}
-			delete(places, string(key))
+			indexes[i] = index
+			delete(lacking, string(key))
 		}
+		b, err := b.Project(cols, f.Columns)
+		if err != nil {
+			return err
+		}
+		return f.Put(b, indexes)
+	})
+	if err == nil && len(lacking) > 0 {
+		return errNotInRowset(f.Rowset)
 	}
-	if len(places) > 0 {
-		return errNotInRowset(rs)
-	}
-	return nil
+	return err
 }
 
 func errNotInRowset(rs *tablet.Rowset) error {

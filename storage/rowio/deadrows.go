@@ -12,26 +12,6 @@ import (
 	"dorisgo/value"
 )
 
-// listRows names the only rows that are to be read of a rowset's file.
-func listRows(f *rowfile.File, rs *tablet.Rowset, rows []pk.Row) {
-	if !rs.Addressed() {
-		for _, row := range rows {
-			f.Positions = append(f.Positions, row.Position())
-		}
-		return
-	}
-	f.Addresses = block.New(value.Types(rowfile.AddressColumns))
-	for _, row := range rows {
-		appendAddress(f.Addresses, row)
-		f.Addresses.EndRow()
-	}
-}
-
-func appendAddress(b *block.Block, row pk.Row) {
-	b.Col(0).AppendInt64(row.Version)
-	b.Col(1).AppendInt64(row.N)
-}
-
 // without drops the rows at some positions.
 func without(b *block.Block, dead bitmap.Bitmap) *block.Block {
 	if dead == nil {
@@ -79,7 +59,9 @@ func asStored(rs *tablet.Rowset, cols []value.Column) []value.Column {
 func withAddresses(b *block.Block, rs *tablet.Rowset, position int) *block.Block {
 	addresses := block.New(value.Types(rowfile.AddressColumns))
 	for i := range b.Rows() {
-		appendAddress(addresses, pk.At(rs.End, rs.Seq, position+i))
+		row := pk.At(rs.End, rs.Seq, position+i)
+		addresses.Col(0).AppendInt64(row.Version)
+		addresses.Col(1).AppendInt64(row.N)
 	}
 	return b.Beside(addresses)
 }
