@@ -380,11 +380,7 @@ func appendIDs(ctx context.Context, ids []int64, n *Node, s *storage.Snapshot) (
 		if err != nil {
 			return nil, err
 		}
-		b, err := storagetest.Decode(in.Columns, in.Data)
-		if err != nil {
-			return nil, err
-		}
-		add(b)
+		add(in.Rows)
 	}
 	for _, file := range storagetest.Files(s.Live) {
 		b, err := storagetest.ReadFile(n.cfg.FS, file)

@@ -24,7 +24,7 @@ import (
 // bytes.
 func finished(version, bytes int64) storage.PendingRowset {
 	rs := rows(version, version, 11, version)
-	b, _ := storagetest.Decode(cols, rs.Data) // it was just encoded
+	b, _ := decodeRows(cols, rs.Data) // it was just encoded
 	rs.Data = storagetest.Parquet(cols, b)
 	rs.File, rs.Bytes, rs.Checksum = true, bytes, rowset.Checksum(rs.Data)
 	return rs

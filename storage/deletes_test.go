@@ -123,7 +123,7 @@ func (m *deletesModel) check(i int) {
 			m.Fatalf("version %d, visible %d: got %v, %v, want %v", v, m.visible, got, err, m.want[v])
 		}
 	}
-	all, err := storagetest.Decode(cols, rows(0, 0, 0, m.want[m.last]...).Data)
+	all, err := decodeRows(cols, rows(0, 0, 0, m.want[m.last]...).Data)
 	noError(m, err)
 	want := rowio.ContentSum{Sum: all.SumRows([]int32{cols[0].UniqueID}), Rows: int64(all.Rows())}
 	if got, err := m.engines[i].Checksum(m.Context(), part, deletesTablet, 0, m.last); err != nil || got != want && got.ColdID == 0 {

@@ -181,11 +181,7 @@ func snapshotRows(ctx context.Context, fs vfs.FS, s *storage.Snapshot) ([]int64,
 		if err != nil {
 			return nil, err
 		}
-		b, err := storagetest.Decode(in.Columns, in.Data)
-		if err != nil {
-			return nil, err
-		}
-		add(b)
+		add(in.Rows)
 	}
 	if err := checkPositions(ctx, fs, s); err != nil {
 		return nil, err
@@ -248,4 +244,14 @@ func compact(t testing.TB, e *storage.Engine, tablet int64) {
 	if did, err := e.Compact(t.Context(), tablet); err != nil || !did {
 		t.Fatalf("compaction of tablet %d: %v, %v", tablet, did, err)
 	}
+}
+
+// decodeRows makes a block of rows in the block codec; nil data are not rows.
+func decodeRows(cols []value.Column, data []byte) (*block.Block, error) {
+	b := block.New(value.Types(cols))
+	if data == nil {
+		return b, nil
+	}
+	_, err := block.DecodeAppend(b, data)
+	return b, err
 }

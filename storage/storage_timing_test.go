@@ -85,7 +85,7 @@ func BenchmarkSnapshot(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			n += len(in.Data)
+			n += in.Rows.Bytes()
 		}
 		if err := s.Close(); err != nil || n == 0 {
 			b.Fatal(err)

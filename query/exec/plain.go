@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"dorisgo/block"
-	"dorisgo/doriserr"
 	"dorisgo/query/duck"
 	"dorisgo/storage"
 	"dorisgo/storage/rowset"
@@ -68,15 +67,10 @@ func (e *Executor) inlineRows(ctx context.Context, s *storage.Snapshot, cols []v
 				yield(nil, e.failed(s.TabletID, err))
 				return
 			}
-			b := block.New(value.Types(rs.Columns))
-			if _, err := block.DecodeAppend(b, rs.Data); err != nil {
-				yield(nil, e.failed(s.TabletID, doriserr.Wrap(doriserr.Corrupt, err, "rowset %s", rs.ID)))
-				return
-			}
-			if b.Rows() == 0 {
+			if rs.Rows.Rows() == 0 {
 				continue
 			}
-			b, err = b.Project(rs.Columns, cols)
+			b, err := rs.Rows.Project(rs.Columns, cols)
 			if !yield(b, err) || err != nil {
 				return
 			}

@@ -45,12 +45,11 @@ func (s *Live) Rows() int64 {
 	return n
 }
 
-// InlineRowset is a rowset whose rows come out of Pebble.
+// InlineRowset has the live rows of a rowset that is in Pebble, and the columns that they were written with.
 type InlineRowset struct {
-	*rowset.Record
-	// Data are the rows in the block codec with the types of Record.Columns,
-	// valid until the next step of the iterator.
-	Data []byte
+	ID      rowset.ID
+	Columns []value.Column
+	Rows    *block.Block
 }
 
 // noted passes an error through Store.NoteDamage.
@@ -65,14 +64,11 @@ func (s *Live) noted(err error) error {
 func (s *Live) Inline(ctx context.Context) iter.Seq2[InlineRowset, error] {
 	return sequence(func(emit func(InlineRowset) error) error {
 		return s.noted(s.eachInline(ctx, s.Rowsets, func(rs *tablet.Rowset, data []byte) error {
-			if s.dead[rs] == nil && len(s.Deletes[rs]) == 0 {
-				return emit(InlineRowset{&rs.Record, data})
-			}
 			b, err := s.decodeLive(rs, data)
 			if err != nil {
 				return err
 			}
-			return emit(inlineOf(rs, b))
+			return emit(InlineRowset{rs.ID, rs.Columns, b})
 		}))
 	})
 }
@@ -95,14 +91,6 @@ func (s *Live) decodeLive(rs *tablet.Rowset, data []byte) (*block.Block, error) 
 		return nil, err
 	}
 	return without(b, s.dead[rs].asLoaded(rs)), nil
-}
-
-// inlineOf is an inline rowset with only some of its rows.
-func inlineOf(rs *tablet.Rowset, b *block.Block) InlineRowset {
-	data := block.AppendEncoded(nil, b)
-	rec := &rowset.Record{Meta: rs.Meta, ColumnsID: rs.ColumnsID, Kind: rs.Kind, Start: rs.Start, End: rs.End, Seq: rs.Seq}
-	rec.Rows, rec.Bytes, rec.Checksum = int64(b.Rows()), int64(len(data)), rowset.Checksum(data)
-	return InlineRowset{rec, data}
 }
 
 // Contents yields, as rows of cols, what a new tablet must be given to behave like this one: the

@@ -69,13 +69,3 @@ func Parquet(cols []value.Column, b *block.Block) []byte {
 	}
 	return file.Bytes()
 }
-
-// Decode makes a block of rows in the block codec; nil data are not rows.
-func Decode(cols []value.Column, data []byte) (*block.Block, error) {
-	b := block.New(value.Types(cols))
-	if data == nil {
-		return b, nil
-	}
-	_, err := block.DecodeAppend(b, data)
-	return b, err
-}

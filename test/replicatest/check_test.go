@@ -31,11 +31,7 @@ func rowsOf(c *cluster, fs vfs.FS, s *storage.Snapshot) ([]int64, error) {
 		if err != nil {
 			return nil, err
 		}
-		b, err := storagetest.Decode(in.Columns, in.Data)
-		if err != nil {
-			return nil, err
-		}
-		add(b)
+		add(in.Rows)
 	}
 	for _, f := range storagetest.Files(s.Live) {
 		b, err := storagetest.ReadFile(fs, f)
