@@ -124,7 +124,7 @@ func probeBucket(ctx context.Context, b *cold.Bucket) error {
 	if _, err := filestore.Folders(ctx, b.Store, b.Folder); err != nil {
 		return err
 	}
-	if err := cold.Put(ctx, b.Store, name, int64(len(text)), cold.Copy(bytes.NewReader(text), int64(len(text)))); err != nil {
+	if err := filestore.Put(ctx, b.Store, name, int64(len(text)), filestore.Bytes(text)); err != nil {
 		return err
 	}
 	var back []byte

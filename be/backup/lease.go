@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/filestore"
 )
 
 const (
@@ -31,7 +32,7 @@ func (r Repository) leased(ctx context.Context, snapshot, owner string, work fun
 	defer cancel()
 	owner = fmt.Sprintf("%.8x", sha256.Sum256([]byte(owner)))
 	own := r.path(leases, fmt.Sprintf("%d.%s.%s.%s", end.Add(leaseMargin).Unix(), snapshot, owner, rand.Text()))
-	if err := r.write(ctx, own, 0, content(nil)); err != nil {
+	if err := filestore.Put(ctx, r.Store, own, 0, filestore.Bytes(nil)); err != nil {
 		return err
 	}
 	defer func() {

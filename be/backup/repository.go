@@ -15,7 +15,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"path"
 	"regexp"
 	"slices"
@@ -162,7 +161,7 @@ func (r Repository) commit(ctx context.Context, snapshot string, m *bepb.Manifes
 	if err != nil {
 		return err
 	}
-	return r.write(ctx, r.path(snapshots, snapshot), int64(len(data)), content(data))
+	return filestore.Put(ctx, r.Store, r.path(snapshots, snapshot), int64(len(data)), filestore.Bytes(data))
 }
 
 // drop removes a snapshot, if it exists, and then all objects that no other one needs. It
@@ -215,45 +214,6 @@ func (r Repository) read(ctx context.Context, name string) ([]byte, error) {
 	in := &joined{ctx: ctx, store: r.Store, names: []string{name}}
 	defer in.close()
 	return io.ReadAll(io.LimitReader(in, maxDocument))
-}
-
-func content(data []byte) func(context.Context, io.Writer) error {
-	return func(_ context.Context, w io.Writer) error {
-		_, err := w.Write(data)
-		return err
-	}
-}
-
-// write makes a file. It is not an error if another writer was first.
-func (r Repository) write(ctx context.Context, name string, size int64, fill func(context.Context, io.Writer) error) error {
-	d, err := r.Store.Create(name, size)
-	if err != nil {
-		return err
-	}
-	if err = fill(ctx, draftWriter{ctx, d}); err == nil {
-		err = errors.Join(d.Finish(ctx), context.Cause(ctx))
-	}
-	if err != nil {
-		return errors.Join(err, d.Discard(ctx))
-	}
-	// After any other failure the name may exist, and a snapshot may rely on it.
-	if err = d.Publish(ctx); errors.Is(err, fs.ErrExist) {
-		return d.Discard(ctx)
-	}
-	return err
-}
-
-type draftWriter struct {
-	ctx   context.Context
-	draft filestore.Draft
-}
-
-// Write implements io.Writer.
-func (w draftWriter) Write(p []byte) (int, error) {
-	if err := w.draft.Write(w.ctx, p); err != nil {
-		return 0, err
-	}
-	return len(p), nil
 }
 
 // joined reads files one after the other.

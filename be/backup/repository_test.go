@@ -53,7 +53,7 @@ func withOld(t *testing.T) Repository {
 	t.Cleanup(func() { store.Close() })
 	r := Repository{store, "a/b"}
 	must(t, r.prepare(t.Context()))
-	must(t, r.write(t.Context(), r.path(objects, objectName(object)), 0, content([]byte{1})))
+	must(t, filestore.Put(t.Context(), r.Store, r.path(objects, objectName(object)), 0, filestore.Bytes([]byte{1})))
 	must(t, r.try(t, commit("old", "1")))
 	return r
 }
@@ -101,7 +101,7 @@ func TestDropBesideCommit(t *testing.T) {
 func TestTheLeaseOfACrashedBackendExpires(t *testing.T) {
 	r := withOld(t)
 	for _, left := range []time.Duration{-time.Hour, time.Hour, 1e6 * time.Hour, leaseWork + leaseMargin + 4*time.Minute} {
-		must(t, r.write(t.Context(), r.path(leases, fmt.Sprintf("%d.new.owner.x", time.Now().Add(left).Unix())), 0, content(nil)))
+		must(t, filestore.Put(t.Context(), r.Store, r.path(leases, fmt.Sprintf("%d.new.owner.x", time.Now().Add(left).Unix())), 0, filestore.Bytes(nil)))
 		if err := r.try(t, commit("new", "2")); doriserr.Is(err, doriserr.Blocked) != (left > 0 && left < time.Hour) {
 			t.Errorf("with %v left: %v", left, err)
 		}
@@ -114,8 +114,8 @@ func TestTheLeaseOfACrashedBackendExpires(t *testing.T) {
 
 func TestDropSparesWhatItDoesNotUnderstand(t *testing.T) {
 	r := withOld(t)
-	must(t, r.write(t.Context(), r.path(objects, "README"), 0, content(nil)))
-	must(t, r.write(t.Context(), r.path(snapshots, "torn"), 0, content([]byte(manifestMagic))))
+	must(t, filestore.Put(t.Context(), r.Store, r.path(objects, "README"), 0, filestore.Bytes(nil)))
+	must(t, filestore.Put(t.Context(), r.Store, r.path(snapshots, "torn"), 0, filestore.Bytes([]byte(manifestMagic))))
 	if err := r.try(t, drop); !strings.Contains(fmt.Sprint(err), "torn") || r.count(t, objects) != 2 {
 		t.Errorf("beside a damaged manifest: %v", err)
 	}
@@ -144,7 +144,7 @@ func TestArchivedObjectsAreWrittenAgain(t *testing.T) {
 		written := false
 		must(t, Repository{Store: store}.put(t.Context(), "o", clone.Piece{Bytes: 1, Write: func(ctx context.Context, w io.Writer) error {
 			written = true
-			return content([]byte{1})(ctx, w)
+			return filestore.Bytes([]byte{1})(ctx, w)
 		}}))
 		if written != want {
 			t.Errorf("backup %d writes the object: %t", i, written)

@@ -93,7 +93,7 @@ func (r Repository) save(ctx context.Context, p *clone.Pinned, t *bepb.TabletToS
 		return nil, doriserr.New(doriserr.ExceededLimit, "it has too many rowsets: wait for compaction")
 	}
 	saved := &bepb.SavedTablet{Id: t.TabletId}
-	for _, piece := range append([]clone.Piece{{ID: sha256.Sum256(data), Bytes: int64(len(data)), Write: content(data)}}, pieces...) {
+	for _, piece := range append([]clone.Piece{{ID: sha256.Sum256(data), Bytes: int64(len(data)), Write: filestore.Bytes(data)}}, pieces...) {
 		o := &bepb.SavedObject{Id: piece.ID[:], Bytes: piece.Bytes}
 		if err := r.put(ctx, r.path(objects, objectName(o)), piece); err != nil {
 			return nil, err
@@ -116,7 +116,7 @@ func (r Repository) put(ctx context.Context, name string, piece clone.Piece) err
 			return nil
 		}
 	}
-	return r.write(ctx, name, piece.Bytes, piece.Write)
+	return filestore.Put(ctx, r.Store, name, piece.Bytes, piece.Write)
 }
 
 // Restore fills a replica of a new tablet from a saved one.

@@ -12,7 +12,9 @@ package filestore
 
 import (
 	"context"
+	"errors"
 	"io"
+	"io/fs"
 	"iter"
 )
 
@@ -49,3 +51,41 @@ type Draft interface {
 	// Discard removes the file at any stage, even after Publish or the end of ctx.
 	Discard(ctx context.Context) error
 }
+
+// Content writes a file.
+type Content func(context.Context, io.Writer) error
+
+// Bytes is the Content of a file that is in memory.
+func Bytes(data []byte) Content {
+	return func(_ context.Context, w io.Writer) error {
+		_, err := w.Write(data)
+		return err
+	}
+}
+
+// Put writes a file of at most about size bytes. It is not an error if another writer was first. After an error the file may exist.
+func Put(ctx context.Context, s Store, name string, size int64, content Content) error {
+	d, err := s.Create(name, size)
+	if err != nil {
+		return err
+	}
+	if err = content(ctx, draftWriter{ctx, d}); err == nil {
+		err = errors.Join(d.Finish(ctx), context.Cause(ctx))
+	}
+	if err != nil {
+		return errors.Join(err, d.Discard(ctx))
+	}
+	// After any other failure the name may exist, and others may rely on it.
+	if err = d.Publish(ctx); errors.Is(err, fs.ErrExist) {
+		return d.Discard(ctx)
+	}
+	return err
+}
+
+type draftWriter struct {
+	ctx   context.Context
+	draft Draft
+}
+
+// Write implements io.Writer.
+func (w draftWriter) Write(p []byte) (int, error) { return len(p), w.draft.Write(w.ctx, p) }

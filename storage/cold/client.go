@@ -174,11 +174,8 @@ func sizeOf(rec *rowset.Record, part Part) int64 {
 	return rec.Object.Bytes
 }
 
-// Content writes an object.
-type Content func(context.Context, io.Writer) error
-
-// Copy is the Content of the first bytes of a file.
-func Copy(file io.ReaderAt, size int64) Content {
+// Copy is the content of the first bytes of a file.
+func Copy(file io.ReaderAt, size int64) filestore.Content {
 	return func(ctx context.Context, out io.Writer) error {
 		n, err := rowfile.Copy(ctx, out, io.NewSectionReader(file, 0, size))
 		if err == nil && n < size {
@@ -189,7 +186,7 @@ func Copy(file io.ReaderAt, size int64) Content {
 }
 
 // Upload writes a part of a cold rowset, and reads it back. It returns the checksums of what S3 then holds.
-func (c *Client) Upload(ctx context.Context, rec *rowset.Record, part Part, content Content) (sums filesum.Sums, whole uint32, err error) {
+func (c *Client) Upload(ctx context.Context, rec *rowset.Record, part Part, content filestore.Content) (sums filesum.Sums, whole uint32, err error) {
 	defer func() {
 		if err != nil && ctx.Err() == nil {
 			c.Errors.Add(1)
@@ -200,7 +197,7 @@ func (c *Client) Upload(ctx context.Context, rec *rowset.Record, part Part, cont
 		return sums, 0, err
 	}
 	name, hash := b.name(rec, part), rowset.NewHash()
-	err = Put(ctx, b.Store, name, max(rec.Bytes, rec.FileBytes), func(ctx context.Context, out io.Writer) error {
+	err = filestore.Put(ctx, b.Store, name, max(rec.Bytes, rec.FileBytes), func(ctx context.Context, out io.Writer) error {
 		return content(ctx, io.MultiWriter(&sums, hash, out))
 	})
 	if err != nil {
@@ -221,30 +218,6 @@ func (c *Client) Upload(ctx context.Context, rec *rowset.Record, part Part, cont
 	}
 	return sums, hash.Sum32(), nil
 }
-
-// Put writes an object of at most about size bytes. After an error it may exist.
-func Put(ctx context.Context, store filestore.Store, name string, size int64, content Content) error {
-	draft, err := store.Create(name, size)
-	if err != nil {
-		return err
-	}
-	err = content(ctx, draftWriter{ctx, draft})
-	if err == nil {
-		err = draft.Finish(ctx)
-	}
-	if err != nil {
-		return errors.Join(err, draft.Discard(ctx))
-	}
-	return draft.Publish(ctx)
-}
-
-type draftWriter struct {
-	ctx   context.Context
-	draft filestore.Draft
-}
-
-// Write implements io.Writer.
-func (w draftWriter) Write(p []byte) (int, error) { return len(p), w.draft.Write(w.ctx, p) }
 
 // Check makes sure that a rowset's object exists and has its size. It reads no rows.
 func (c *Client) Check(ctx context.Context, rec *rowset.Record) error {

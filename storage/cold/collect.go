@@ -3,7 +3,6 @@ package cold
 import (
 	"context"
 	"fmt"
-	"io"
 	"maps"
 	"path"
 	"regexp"
@@ -102,5 +101,5 @@ func (b *Bucket) listByID(ctx context.Context, folder string) (map[string]listed
 }
 
 func (b *Bucket) putEmpty(ctx context.Context, name string) error {
-	return Put(ctx, b.Store, name, 0, func(context.Context, io.Writer) error { return nil })
+	return filestore.Put(ctx, b.Store, name, 0, filestore.Bytes(nil))
 }
