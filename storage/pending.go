@@ -309,7 +309,7 @@ func (p *pendingPart) commit(w *pendingWrite) error {
 			old.remove(b)
 		}
 		if p.fence {
-			b.Put(record.Key(record.KeyOwner, w.tx.id), record.EncodeOwner(w.epoch))
+			b.Put(record.Key(record.KeyOwner, w.tx.id), record.EncodeNumber(int64(w.epoch)))
 		}
 		for i, rs := range p.add {
 			if rs.tablet.Dropped() {

@@ -97,13 +97,13 @@ func (rec *recovery) indexGen(k, v []byte) error {
 	if t == nil || t.Root != rec.r {
 		return corrupt("the key index of tablet %d has no tablet record", record.KeyNum(k, 0))
 	}
-	gen, err := record.DecodeIndexGen(v)
+	gen, err := record.DecodeNumber("index generation", v)
 	t.SetStoredIndex(gen)
 	return err
 }
 
 func (rec *recovery) removed(k, v []byte) error {
-	partitionID, err := record.DecodeRemoved(v)
+	partitionID, err := record.DecodeNumber("removed replica", v)
 	if err == nil {
 		rec.e.tablets.noteRemoved(record.KeyNum(k, 0), record.KeyNum(k, 1), partitionID)
 	}
@@ -212,13 +212,13 @@ func (rec *recovery) pending(k, v []byte) error {
 }
 
 func (rec *recovery) owner(k, v []byte) error {
-	epoch, err := record.DecodeOwner(v)
+	epoch, err := record.DecodeNumber("owner", v)
 	if err != nil {
 		return err
 	}
 	tx := rec.e.lockTxn(record.KeyNum(k, 0))
 	tx.fenced[rec.r] = struct{}{}
-	tx.epoch = max(tx.epoch, epoch)
+	tx.epoch = max(tx.epoch, uint64(epoch))
 	tx.unlock()
 	return nil
 }

@@ -56,7 +56,7 @@ func (e *Engine) markRemoved(t *replica.Replica, replicaID int64) (bool, error) 
 	replicaID = cmp.Or(rec.Replica, replicaID)
 	err := t.Root.WriteSync(func(b *record.Batch) {
 		t.Change(b, func(rec *record.Tablet) { rec.DroppedMs, rec.Replica = now, replicaID })
-		b.Put(record.Key(record.KeyRemoved, t.TabletID, replicaID), record.EncodeRemoved(t.PartitionID))
+		b.Put(record.Key(record.KeyRemoved, t.TabletID, replicaID), record.EncodeNumber(t.PartitionID))
 		b.Then(func() { e.tablets.noteRemoved(t.TabletID, replicaID, t.PartitionID) })
 	})
 	return err == nil, err

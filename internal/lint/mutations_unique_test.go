@@ -41,7 +41,7 @@ var uniqueMutations = []mutation{
 	{"merge-on-write: no purge past visible", "storage/replica/merge.go", `t.mergeLimit(), out.End`, `t.graph.Last()`, "storage", "TestUniqueModel"},
 	{"merge-on-write: a late version keeps its rank", "storage/record/records.go", `if r.CountsAs != 0 || r.Forget != 0 {`, `if false {`, "storage", "TestUniqueModel"},
 	{"merge-on-write: a clone brings marks", "storage/pk/index.go", `scan(r, x.Prefix, `, `scan(r, x.key(sectionDeletes, nil), `, "storage", "TestUniqueModel"},
-	{"merge-on-write: a clone names its generation", "storage/replica/clone.go", `EncodeIndexGen(t.indexGen+1)`, `EncodeIndexGen(t.indexGen)`, "storage", "TestUniqueCrash"},
+	{"merge-on-write: a clone names its generation", "storage/replica/clone.go", `EncodeNumber(t.indexGen+1)`, `EncodeNumber(t.indexGen)`, "storage", "TestUniqueCrash"},
 	{"merge-on-write: a clone keeps no rowset", "storage/replica/clone.go", `ends = nil`, `_ = ends`, "storage", "TestUniqueModel"},
 	{"merge-on-write: nothing above a hole", "storage/record/records.go", `r.Hole == 0 && `, ``, "storage", "TestUniqueModel"},
 	{"merge-on-write: dead rows are not summed", "storage/rowio/deadrows.go", `read, cols, s.dead[rs]))`, `read, cols, nil))`, "storage", "TestUniqueModel"},

@@ -203,34 +203,14 @@ func DecodeLost(b []byte) (r Lost, err error) {
 	return r, wrapRecord("lost root", in.Done())
 }
 
-// EncodeRemoved is the record of a replica that was removed from this root.
-func EncodeRemoved(partitionID int64) []byte { return encodeNumbers(Version, partitionID) }
+// EncodeNumber is the record under KeyRemoved, KeyIndexGen or KeyOwner.
+func EncodeNumber(n int64) []byte { return encodeNumbers(Version, n) }
 
-// DecodeRemoved reads the stored form.
-func DecodeRemoved(b []byte) (partitionID int64, err error) {
+// DecodeNumber reads the stored form. what names the record in an error.
+func DecodeNumber(what string, b []byte) (n int64, err error) {
 	in := reader(b)
-	partitionID = in.Int64()
-	return partitionID, wrapRecord("removed replica", in.Done())
-}
-
-// EncodeIndexGen is the record of a key index's generation.
-func EncodeIndexGen(gen int64) []byte { return encodeNumbers(Version, gen) }
-
-// DecodeIndexGen reads the stored form.
-func DecodeIndexGen(b []byte) (gen int64, err error) {
-	in := reader(b)
-	gen = in.Int64()
-	return gen, wrapRecord("index generation", in.Done())
-}
-
-// EncodeOwner is the record that fences off the older owners of a transaction.
-func EncodeOwner(epoch uint64) []byte { return encodeNumbers(Version, int64(epoch)) }
-
-// DecodeOwner reads the stored form.
-func DecodeOwner(b []byte) (epoch uint64, err error) {
-	in := reader(b)
-	epoch = in.Uvarint()
-	return epoch, wrapRecord("owner", in.Done())
+	n = in.Int64()
+	return n, wrapRecord(what, in.Done())
 }
 
 // Root is the identity inside Pebble, which must be the directory's.

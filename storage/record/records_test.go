@@ -31,8 +31,8 @@ func TestRecords(t *testing.T) {
 		PendingKey(500, 11, testID), Key(KeyOwner, 500))
 	fmt.Fprintf(&sb, "key live %x\nkey replaced %x\nkey data %x\n", LiveKey(11, 3, 7, 1), ReplacedKey(11, 3, testID), DataKey(11, 500, testID))
 	fmt.Fprintf(&sb, "root %x\ntablet %x\npartition %x\nentry %x\nowner %x\n",
-		root.Encode(), tab.Encode(), par.Encode(), entry.Encode(), EncodeOwner(4))
-	fmt.Fprintf(&sb, "key removed %x\nremoved %x\n", Key(KeyRemoved, 11, 700), EncodeRemoved(200))
+		root.Encode(), tab.Encode(), par.Encode(), entry.Encode(), EncodeNumber(4))
+	fmt.Fprintf(&sb, "key removed %x\nremoved %x\n", Key(KeyRemoved, 11, 700), EncodeNumber(200))
 	lost := Lost{1_700_000_000_000, []Published{{PartitionID: 200, Version: 7}}}
 	fmt.Fprintf(&sb, "key lost root %x\nlost root %x\n", LostKey(testUUID), lost.Encode())
 
@@ -56,9 +56,9 @@ func TestRecords(t *testing.T) {
 	checkDecode(t, root, root.Encode(), DecodeRoot)
 	entry.CountsAs, entry.Forget = 5, 3
 	checkDecode(t, entry, entry.Encode(), DecodeEntry)
-	checkDecode(t, 2, EncodeIndexGen(2), DecodeIndexGen)
-	checkDecode(t, 4, EncodeOwner(4), DecodeOwner)
-	checkDecode(t, 200, EncodeRemoved(200), DecodeRemoved)
+	for _, n := range []int64{2, 4, 200} {
+		checkDecode(t, n, EncodeNumber(n), func(b []byte) (int64, error) { return DecodeNumber("test", b) })
+	}
 	checkDecode(t, lost, lost.Encode(), DecodeLost)
 }
 

@@ -122,7 +122,7 @@ func (c *gapCloser) indexGen(k, v []byte) (err error) {
 	if t == nil || c.gaps.Touch(k) {
 		return c.b.Delete(k, nil)
 	}
-	t.indexGen, err = record.DecodeIndexGen(v)
+	t.indexGen, err = record.DecodeNumber("index generation", v)
 	return err
 }
 

@@ -261,7 +261,7 @@ func (c *Clone) put(b *record.Batch, rec record.Tablet, old []*tablet.Rowset, no
 		b.Check(t.index(t.indexGen).Clear(b.Batch))
 	}
 	if c.HasIndex {
-		b.Put(record.Key(record.KeyIndexGen, t.TabletID), record.EncodeIndexGen(t.indexGen+1))
+		b.Put(record.Key(record.KeyIndexGen, t.TabletID), record.EncodeNumber(t.indexGen+1))
 	}
 	c.Columns.Put(t.Root, b)
 	for _, rs := range old {
