@@ -90,7 +90,7 @@ func (c *cursor) read(buf []byte, offset, size int64) (_ []byte, err error) {
 		buf = slices.Grow(buf[:0], int(size))[:size]
 		_, err = c.file.ReadAt(buf, offset)
 	}
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, io.EOF) || errors.Is(err, syscall.EIO) && c.run.set.Disk.NoteReadError(c.run.id) {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, io.EOF) || errors.Is(err, syscall.EIO) && c.run.set.Disk.NoteReadError(c.run.set.path(c.run.id)) {
 		err = c.run.damaged("unreadable: " + err.Error())
 	}
 	return buf, err

@@ -36,7 +36,7 @@ func (c *files) acquire(r *Run) (vfs.File, error) {
 	if f != nil {
 		return f.File, nil
 	}
-	file, err := r.set.Disk.Open(r.id)
+	file, err := r.set.FS.Open(r.set.path(r.id))
 	if err != nil {
 		return nil, err
 	}
@@ -93,6 +93,6 @@ func (c *files) RemoveGarbage() {
 	c.garbage = nil
 	c.filesMu.Unlock()
 	for _, r := range garbage {
-		r.set.Disk.Remove(r.id)
+		r.remove()
 	}
 }

@@ -129,11 +129,14 @@ func (r *Run) name() string {
 	if r.inline() {
 		return fmt.Sprintf("run %d", r.number)
 	}
-	return "file " + FileName(r.id)
+	return "file " + fileName(r.id)
 }
 
-// FileName is that of a run in its tablet's directory.
-func FileName(id rowset.ID) string { return uuid.UUID(id).String() + ".keys" }
+func fileName(id rowset.ID) string { return uuid.UUID(id).String() + ".keys" }
+
+func (s *Set) path(id rowset.ID) string { return s.FS.PathJoin(s.Dir, fileName(id)) }
+
+func (r *Run) remove() { r.set.Disk.Unlink(r.set.path(r.id)) }
 
 func (r *Run) damaged(how string) error {
 	err := fmt.Errorf("%w: %s is %s", ErrDamaged, r.name(), how)

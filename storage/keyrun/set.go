@@ -20,16 +20,12 @@ const (
 	SectionImages  = 's' // number -> an inline run
 )
 
-// Disk has the files of a set.
+// Disk is the part of a disk.Root that a set needs.
 type Disk interface {
-	// Create makes a file under an id that was never used. SyncDir makes its name durable.
-	Create() (rowset.ID, vfs.File, error)
-	SyncDir() error
-	Open(rowset.ID) (vfs.File, error)
-	Remove(rowset.ID)
+	Unlink(path string)
 	// NoteReadError is told of an I/O error, and reports whether the file has kept failing. Only that counts
 	// as damage, which costs the whole index: a rebuilt one may forget deleted keys.
-	NoteReadError(rowset.ID) (lasting bool)
+	NoteReadError(path string) (lasting bool)
 	// AfterDurable calls a function once all batches so far are durable.
 	AfterDurable(func())
 }
@@ -41,9 +37,13 @@ type Set struct {
 	Prefix []byte
 	// Apply commits a batch. It need not sync, but a crash must keep the order.
 	Apply func(*pebble.Batch) error
-	Disk  Disk
-	Cache *Cache
-	Log   *slog.Logger
+	// The files are in Dir. NewFile prepares it for another one, and sets an id that was never used.
+	FS      vfs.FS
+	Dir     string
+	NewFile func(*rowset.ID) error
+	Disk    Disk
+	Cache   *Cache
+	Log     *slog.Logger
 	// InlineBytes is the size from which a run is a file.
 	InlineBytes int
 	// WantMerge asks for a call of Merge in the background, and WantRepair for a look at Damage. They must not wait.
@@ -76,7 +76,7 @@ func (s *Set) key(section byte, number int64) []byte {
 }
 
 // Load reads the records of a stored set, and names its files. It opens none of them.
-func (s *Set) Load(file func(id rowset.ID, bytes int64)) error {
+func (s *Set) Load(file func(path string, bytes int64)) error {
 	it, err := s.DB.NewIter(&pebble.IterOptions{LowerBound: s.key(SectionRecords, 0), UpperBound: s.key(SectionRecords+1, 0)})
 	if err != nil {
 		return err
@@ -89,7 +89,7 @@ func (s *Set) Load(file func(id rowset.ID, bytes int64)) error {
 		r.refs.Store(1)
 		s.list, s.last = append(s.list, r), r.number
 		if !r.inline() {
-			file(r.id, r.size)
+			file(s.path(r.id), r.size)
 		}
 	}
 	return it.Close()

@@ -7,7 +7,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/klauspost/compress/s2"
 
+	"dorisgo/internal/fsutil"
 	"dorisgo/storage/mend"
+	"dorisgo/storage/rowset"
 )
 
 const (
@@ -99,7 +101,7 @@ func (w *writer) put(page []byte, kind byte) ref {
 
 func (w *writer) flush() {
 	if w.file == nil && w.err == nil {
-		id, file, err := w.run.set.Disk.Create()
+		id, file, err := w.run.set.create()
 		switch {
 		case err == nil:
 			w.run.id, w.file = id, vfs.NewSyncingFile(file, vfs.SyncingFileOptions{BytesPerSync: syncBytes, NoSyncOnClose: true})
@@ -114,6 +116,13 @@ func (w *writer) flush() {
 		_, w.err = w.file.Write(w.out)
 	}
 	w.out = w.out[:0]
+}
+
+func (s *Set) create() (id rowset.ID, file vfs.File, err error) {
+	if err = s.NewFile(&id); err == nil {
+		file, err = s.FS.Create(s.path(id), vfs.WriteCategoryUnspecified)
+	}
+	return id, file, err
 }
 
 // finish returns the run, whose file is durable. After an error nothing is left of it.
@@ -135,8 +144,8 @@ func (w *writer) finish() (*Run, error) {
 	if w.err == nil {
 		w.err = w.file.Sync()
 	}
-	if err := errors.Join(w.err, w.file.Close(), r.set.Disk.SyncDir()); err != nil {
-		r.set.Disk.Remove(r.id)
+	if err := errors.Join(w.err, w.file.Close(), fsutil.SyncDir(r.set.FS, r.set.Dir)); err != nil {
+		r.remove()
 		return nil, err
 	}
 	return r, nil
@@ -146,6 +155,6 @@ func (w *writer) finish() (*Run, error) {
 func (w *writer) abandon() {
 	if w.file != nil {
 		_ = w.file.Close() // nobody needs what it has
-		w.run.set.Disk.Remove(w.run.id)
+		w.run.remove()
 	}
 }

@@ -7,9 +7,7 @@ import (
 	"math"
 
 	"github.com/cockroachdb/pebble/v2"
-	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"dorisgo/internal/fsutil"
 	"dorisgo/storage/keyrun"
 	"dorisgo/storage/pk"
 	"dorisgo/storage/rowset"
@@ -32,8 +30,8 @@ type Keys struct {
 func (t *Replica) newRuns(x pk.Index) *keyrun.Set {
 	keys := &t.env.Keys
 	runs := &keyrun.Set{
-		DB: x.DB, Prefix: x.Prefix, Disk: runFiles{t}, Cache: keys.Cache, InlineBytes: keys.InlineBytes,
-		Log:       t.Root.Log,
+		DB: x.DB, Prefix: x.Prefix, Cache: keys.Cache, InlineBytes: keys.InlineBytes,
+		FS: t.Root.FS, Dir: t.Store.Dir(), NewFile: t.newRunFile, Disk: t.Root, Log: t.Root.Log,
 		WantMerge: func(lane keyrun.Lane) { keys.WantMerge(lane, t.TabletID) }, WantRepair: func() { keys.WantRepair(t.TabletID) },
 	}
 	runs.Apply = func(b *pebble.Batch) error {
@@ -50,7 +48,7 @@ func (t *Replica) newRuns(x pk.Index) *keyrun.Set {
 // LoadKeyRuns finds the runs of the key index at a start, and names their files.
 func (t *Replica) LoadKeyRuns(file func(path string, bytes int64)) error {
 	runs := t.newRuns(t.Index())
-	err := runs.Load(func(id rowset.ID, bytes int64) { file(runFiles{t}.path(id), bytes) })
+	err := runs.Load(file)
 	if runs.Len() > 0 {
 		t.runs = runs
 	}
@@ -130,36 +128,10 @@ func (t *Replica) mergeRuns(ctx context.Context, merge func(x pk.Index, check fu
 	return false, fmt.Errorf("cannot compact the key index of tablet %d: %w", t.TabletID, err)
 }
 
-// runFiles keeps the files of runs beside those of the tablet's rowsets.
-type runFiles struct{ t *Replica }
-
-func (f runFiles) path(id rowset.ID) string {
-	return f.t.Root.FS.PathJoin(f.t.Store.Dir(), keyrun.FileName(id))
-}
-
-// Create implements keyrun.Disk.
-func (f runFiles) Create() (id rowset.ID, file vfs.File, err error) {
-	if err := errors.Join(f.t.Root.Err(), f.t.Root.CheckSpace(0, true), f.t.env.NewID(&id)); err != nil {
-		return id, nil, err
+// newRunFile is keyrun.Set.NewFile.
+func (t *Replica) newRunFile(id *rowset.ID) error {
+	if err := errors.Join(t.Root.Err(), t.Root.CheckSpace(0, true), t.env.NewID(id)); err != nil {
+		return err
 	}
-	if err := f.t.Store.MakeDir(); err != nil {
-		return id, nil, err
-	}
-	file, err = f.t.Root.FS.Create(f.path(id), vfs.WriteCategoryUnspecified)
-	return id, file, err
+	return t.Store.MakeDir()
 }
-
-// SyncDir implements keyrun.Disk.
-func (f runFiles) SyncDir() error { return fsutil.SyncDir(f.t.Root.FS, f.t.Store.Dir()) }
-
-// Open implements keyrun.Disk.
-func (f runFiles) Open(id rowset.ID) (vfs.File, error) { return f.t.Root.FS.Open(f.path(id)) }
-
-// Remove implements keyrun.Disk.
-func (f runFiles) Remove(id rowset.ID) { f.t.Root.Unlink(f.path(id)) }
-
-// NoteReadError implements keyrun.Disk.
-func (f runFiles) NoteReadError(id rowset.ID) bool { return f.t.Root.NoteReadError(f.path(id)) }
-
-// AfterDurable implements keyrun.Disk.
-func (f runFiles) AfterDurable(fn func()) { f.t.Root.AfterDurable(fn) }

@@ -14,9 +14,15 @@ import (
 // Runs returns an empty set without an engine. It is merged only when the test says so.
 func Runs(db *pebble.DB, prefix []byte, cache *keyrun.Cache, dir RunDir, inlineBytes int) *keyrun.Set {
 	return &keyrun.Set{
-		DB: db, Prefix: prefix, Apply: func(b *pebble.Batch) error { return b.Commit(pebble.NoSync) }, Disk: dir, Cache: cache,
+		DB: db, Prefix: prefix, Apply: func(b *pebble.Batch) error { return b.Commit(pebble.NoSync) }, Cache: cache,
+		FS: dir.FS, Dir: dir.Path, NewFile: randomID, Disk: dir,
 		Log: slog.New(slog.DiscardHandler), InlineBytes: inlineBytes, WantMerge: func(keyrun.Lane) {}, WantRepair: func() {},
 	}
+}
+
+func randomID(id *rowset.ID) error {
+	_, err := rand.Read(id[:])
+	return err
 }
 
 // RunDir is a directory that never crashes.
@@ -25,26 +31,11 @@ type RunDir struct {
 	Path string
 }
 
-func (d RunDir) file(id rowset.ID) string { return d.FS.PathJoin(d.Path, keyrun.FileName(id)) }
-
-// Create implements keyrun.Disk.
-func (d RunDir) Create() (id rowset.ID, f vfs.File, err error) {
-	_, _ = rand.Read(id[:]) // it cannot fail
-	f, err = d.FS.Create(d.file(id), vfs.WriteCategoryUnspecified)
-	return id, f, err
-}
-
-// SyncDir implements keyrun.Disk.
-func (RunDir) SyncDir() error { return nil }
-
-// Open implements keyrun.Disk.
-func (d RunDir) Open(id rowset.ID) (vfs.File, error) { return d.FS.Open(d.file(id)) }
-
-// Remove implements keyrun.Disk.
-func (d RunDir) Remove(id rowset.ID) { _ = d.FS.Remove(d.file(id)) }
+// Unlink implements keyrun.Disk.
+func (d RunDir) Unlink(path string) { _ = d.FS.Remove(path) }
 
 // NoteReadError implements keyrun.Disk.
-func (RunDir) NoteReadError(rowset.ID) bool { return false }
+func (RunDir) NoteReadError(string) bool { return false }
 
 // AfterDurable implements keyrun.Disk.
 func (RunDir) AfterDurable(fn func()) { fn() }
