@@ -70,7 +70,7 @@ func (n *Node) reportLoss(ctx context.Context) error {
 	err := n.registerAs(ctx, func(r *fepb.RegisterRequest) {
 		r.LastBootEpoch, r.Replicas, r.Durable = 0, replicaStates(left), n.durable()
 		for i, root := range n.Engine.Roots() {
-			if root.Repaired || lostWrites {
+			if root.Repaired() || lostWrites {
 				r.Dirs[i].BootEpoch, r.AcceptLoss = 0, append(r.AcceptLoss, r.Dirs[i].Uuid)
 			}
 		}

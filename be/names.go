@@ -143,7 +143,7 @@ func (o *orphans) writeNames(file string, names map[int64]partitionName) error {
 		return err
 	}
 	for _, root := range o.n.Engine.Roots() {
-		if root.Err == nil {
+		if root.Err() == nil {
 			err = errors.Join(err, fsutil.WriteFile(o.n.cfg.FS, o.n.cfg.FS.PathJoin(root.Path, file), text))
 		}
 	}

@@ -396,8 +396,8 @@ func (n *Node) registerAs(ctx context.Context, change func(*fepb.RegisterRequest
 		StartedMs: n.created.UnixMilli(),
 	}
 	for _, d := range n.Engine.Roots() {
-		r.Dirs = append(r.Dirs, &fepb.Dir{Uuid: d.UUID.String(), Path: d.Path, BootEpoch: d.BootEpoch})
-		r.LastBootEpoch = max(r.LastBootEpoch, d.BootEpoch)
+		r.Dirs = append(r.Dirs, &fepb.Dir{Uuid: d.UUID.String(), Path: d.Path, BootEpoch: d.BootEpoch()})
+		r.LastBootEpoch = max(r.LastBootEpoch, d.BootEpoch())
 	}
 	for _, d := range n.WALs.Dirs() {
 		r.Dirs = append(r.Dirs, &fepb.Dir{Uuid: d.UUID, Path: d.Path, Wal: true, BootEpoch: d.BootEpoch})

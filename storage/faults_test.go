@@ -117,7 +117,7 @@ func TestFaults(t *testing.T) {
 	}
 	wantRows(t, mem, e, 12, 2, 2)
 	write(t, e, 4, rows(6, 4, 13, 6)) // the other root takes new tablets
-	if r := e.Roots(); r[0].Err == nil || r[1].Err != nil {
+	if r := e.Roots(); r[0].Err() == nil || r[1].Err() != nil {
 		t.Errorf("roots: %+v", r)
 	}
 	if n := fatal.Load(); n != 0 {

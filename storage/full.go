@@ -52,9 +52,6 @@ func (p *partition) lockUnlessStuck() bool {
 // MinFreeBytes is the free space of a disk below which loads are refused, negative for none.
 func (e *Engine) MinFreeBytes() int64 { return e.opts.MinFreeBytes }
 
-// DiskRoots are the storage roots, for those who keep files of their own there.
-func (e *Engine) DiskRoots() disk.Set { return e.roots }
-
 // Disks describes the disks of the storage roots, in the order of Options.
 func (e *Engine) Disks() []disk.Info {
 	out := make([]disk.Info, len(e.roots))

@@ -226,7 +226,7 @@ func TestStartWithoutAByte(t *testing.T) {
 		check(t, e.DropPartition(t.Context(), other))
 		load(t, e, 3, 3, rows(3, 3, 11, 2))
 		wantRows(t, fs, e, 11, 3, 1, 2)
-		if got := e.Roots()[0].BootEpoch; got != 10 {
+		if got := e.Roots()[0].BootEpoch(); got != 10 {
 			t.Errorf("boot epoch %d", got)
 		}
 	})

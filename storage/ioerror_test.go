@@ -138,8 +138,8 @@ func (p *promises) stumble(t *testing.T, o storage.Options) {
 	}
 	_ = storage.CompactPebble(ctx, e) // this leaves the next start nothing to flush
 	synctest.Wait()
-	if roots := e.Roots(); len(roots) == 2 && roots[0].Err != nil {
-		t.Errorf("the sound root is out of service: %v", roots[0].Err)
+	if roots := e.Roots(); len(roots) == 2 && roots[0].Err() != nil {
+		t.Errorf("the sound root is out of service: %v", roots[0].Err())
 	}
 }
 
@@ -203,7 +203,7 @@ func failCall(t *testing.T, base *vfs.MemFS, roots, n int, again func(first, op 
 	synctest.Wait()
 	noError(t, fsutil.SyncDir(d.mem, "/r1/meta")) // a journal commits removals by itself
 	left := d.cutPower(t)
-	repaired := slices.ContainsFunc(e.Roots(), func(r storage.RootInfo) bool { return r.Repaired })
+	repaired := slices.ContainsFunc(e.Roots(), (*disk.Root).Repaired)
 	closeEngine(t, e)
 	o := flakyOptions(left, roots)
 	e = open(t, o)
@@ -285,7 +285,7 @@ func TestUnreadableFileAtAStart(t *testing.T) {
 			return err == nil && info.Size() == int64(len(was)) && badSector(path, 0)(op)
 		})
 		c.start()
-		if c.judge(); !c.Roots()[0].Repaired {
+		if c.judge(); !c.Roots()[0].Repaired() {
 			t.Errorf("%s: no loss is reported", path)
 		}
 		c.stop()

@@ -88,7 +88,7 @@ func TestReportedSizeOfSmallRuns(t *testing.T) {
 		return replicaInfo(r.Engine, uniqueTablet)
 	}
 	r.load(2, 9)
-	db := r.DiskRoots()[0].DB
+	db := r.Roots()[0].DB
 	noError(t, db.Flush()) // leaves Pebble no reason of its own to flush
 	r.mergeKeys()
 	if !storage.KeyRuns(r.Engine, uniqueTablet).Complete() {

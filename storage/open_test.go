@@ -46,7 +46,7 @@ func TestIdentity(t *testing.T) {
 	o.Roots = []storage.Root{{Path: "/r1"}, {Path: "/r2"}}
 	e := open(t, o)
 	before := e.Roots()
-	if before[0].BootEpoch != 0 || before[0].UUID == before[1].UUID || before[1].Path != "/r2" {
+	if before[0].BootEpoch() != 0 || before[0].UUID == before[1].UUID || before[1].Path != "/r2" {
 		t.Errorf("new roots: %+v", before)
 	}
 	if err := e.SetBootEpoch(t.Context(), 7); err != nil {
@@ -58,7 +58,7 @@ func TestIdentity(t *testing.T) {
 	closeEngine(t, e)
 	e = opened(t, o)
 	for i, r := range e.Roots() {
-		if r.UUID != before[i].UUID || r.BootEpoch != 7 {
+		if r.UUID != before[i].UUID || r.BootEpoch() != 7 {
 			t.Errorf("after the restart: %+v", r)
 		}
 	}

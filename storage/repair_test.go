@@ -132,7 +132,7 @@ func (f *fixture) judge() (intact int) {
 		}
 	}
 	here := f.Replicas()
-	if len(here) != len(f.rows)+1 && !f.Roots()[0].Repaired && f.PublishedVersion(part) == fixtureLast {
+	if len(here) != len(f.rows)+1 && !f.Roots()[0].Repaired() && f.PublishedVersion(part) == fixtureLast {
 		f.t.Fatalf("%d tablets are left, and no loss is reported", len(here))
 	}
 	for _, r := range here {
@@ -177,19 +177,19 @@ func TestDamagedPebble(t *testing.T) {
 					}
 					c.start()
 					intact := c.judge()
-					if how == "bit" && (intact != fixtureTablets+1 || c.Roots()[0].Repaired) {
+					if how == "bit" && (intact != fixtureTablets+1 || c.Roots()[0].Repaired()) {
 						t.Errorf("%d tablets are intact, root %+v", intact, c.Roots()[0])
 					}
 					if intact > 0 && intact <= fixtureTablets {
 						partly++
 					}
-					repaired := c.Roots()[0].Repaired
+					repaired := c.Roots()[0].Repaired()
 					noError(t, errors.Join(c.LossReported(), storage.FlushPebble(c.Engine, true)))
 					c.stop()
 					if n := c.parquet("/r1"); n < files && repaired {
 						t.Errorf("%d of %d Parquet files are kept", n, files)
 					}
-					if c.start(); c.Roots()[0].Repaired {
+					if c.start(); c.Roots()[0].Repaired() {
 						t.Error("the next start repairs again")
 					}
 					c.stop()
@@ -213,7 +213,7 @@ func TestAManifestCutBeforeItsFirstFlush(t *testing.T) {
 	c.harm("cut", c.files("MANIFEST")[0], 8*100)
 	c.start()
 	defer c.stop()
-	if intact := c.judge(); intact != 0 || !c.Roots()[0].Repaired || c.parquet("/r1") < files {
+	if intact := c.judge(); intact != 0 || !c.Roots()[0].Repaired() || c.parquet("/r1") < files {
 		t.Errorf("%d tablets are intact, %d of %d Parquet files are kept, root %+v", intact, c.parquet("/r1"), files, c.Roots()[0])
 	}
 }
@@ -292,7 +292,7 @@ func TestRepairCrash(t *testing.T) {
 		for i, disk := range effort.Sample(crashes, 4) {
 			again := f.on(t, disk)
 			again.start()
-			if got := again.judge(); got != want || !again.Roots()[0].Repaired {
+			if got := again.judge(); got != want || !again.Roots()[0].Repaired() {
 				t.Errorf("%s, crash %d: %d tablets are intact, want %d; root %+v", harm.file, i, got, want, again.Roots()[0])
 			}
 			again.stop()

@@ -52,7 +52,7 @@ func TestOpenRestores(t *testing.T) {
 			for range 2 {
 				e := open(t, options(fs))
 				wantRows(t, fs, e, 11, 2, 5)
-				if root := e.Roots()[0]; root.UUID != id || root.Repaired {
+				if root := e.Roots()[0]; root.UUID != id || root.Repaired() {
 					t.Errorf("got %+v, want root %s without a loss", root, id)
 				}
 				closeEngine(t, e)
@@ -77,7 +77,7 @@ func TestOpenGivesUpALostStoreOnlyOnRequest(t *testing.T) {
 			}
 			o.AcceptLoss = []disk.UUID{id}
 			e := opened(t, o)
-			if root := e.Roots()[0]; root.UUID != id || !root.Repaired || !e.Loss().Tablet(11) {
+			if root := e.Roots()[0]; root.UUID != id || !root.Repaired() || !e.Loss().Tablet(11) {
 				t.Errorf("got %+v, want root %s with a loss", root, id)
 			}
 			kept := "/r1/trash/" + list(t, fs, "/r1/trash")[0]

@@ -21,27 +21,8 @@ func (e *Engine) openRoot(ctx context.Context, path string) (*disk.Root, error) 
 	})
 }
 
-// RootInfo describes a storage root.
-type RootInfo struct {
-	UUID disk.UUID
-	Path string
-	// BootEpoch is the last one that was recorded, 0 if none was.
-	BootEpoch uint64
-	// Repaired says that the root lost a part of what it had, as an older copy of it would.
-	// It holds until LossReported.
-	Repaired bool
-	// Err is why the root is out of service, nil if it is in service.
-	Err error
-}
-
-// Roots describes the storage roots, in the order of Options.
-func (e *Engine) Roots() []RootInfo {
-	infos := make([]RootInfo, len(e.roots))
-	for i, r := range e.roots {
-		infos[i] = RootInfo{UUID: r.UUID, Path: r.Path, BootEpoch: r.BootEpoch(), Repaired: r.Repaired(), Err: r.Err()}
-	}
-	return infos
-}
+// Roots are the storage roots, in the order of Options.
+func (e *Engine) Roots() disk.Set { return e.roots }
 
 // SetBootEpoch records, durably in every root that was not abandoned, the boot epoch that
 // this BE registered with, or to which it has counted on since. It refuses to go back.
@@ -66,7 +47,7 @@ func (e *Engine) Loss() *repair.Loss {
 	return loss
 }
 
-// LossReported says that the frontends know what the roots have now (RootInfo.Repaired).
+// LossReported says that the frontends know what the roots have now (disk.Root.Repaired).
 func (e *Engine) LossReported() error {
 	for _, r := range e.roots {
 		if err := r.LossReported(); err != nil {

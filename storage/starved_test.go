@@ -96,7 +96,7 @@ func TestAWriteWaitsForFileDescriptors(t *testing.T) {
 		load(t, e, 2, 1, rows(1, 1, 11, 1))
 		s.left.Store(0)
 		flushed := make(chan error)
-		go func() { flushed <- e.DiskRoots()[0].DB.Flush() }()
+		go func() { flushed <- e.Roots()[0].DB.Flush() }()
 		time.Sleep(time.Minute)
 		err := e.WritePending(t.Context(), 2, 1, []storage.PendingRowset{rows(2, 2, 11, 2)})
 		if d := e.Disks()[0]; err == nil || !strings.Contains(err.Error(), "too many open files") || !d.InService || d.Starved == nil {

@@ -44,7 +44,7 @@ func (r *Root) Damage() Damage {
 	return *r.damage
 }
 
-// Repaired reports whether Damage names a loss. It does not wait for the check of a table.
+// Repaired reports whether Damage names a loss, as an older copy of the root would have. It does not wait for the check of a table.
 func (r *Root) Repaired() bool { return r.repaired.Load() }
 
 func readDamageNote(r *Root) (*Damage, error) {

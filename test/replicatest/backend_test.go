@@ -95,8 +95,8 @@ func (b *backend) register(acceptLoss ...string) {
 		FeatureLevel: meta.FeatureLevel,
 	}
 	for _, root := range b.e.Roots() {
-		r.Dirs = append(r.Dirs, meta.BackendDir{UUID: root.UUID.String(), Path: root.Path, BootEpoch: root.BootEpoch})
-		r.LastBootEpoch = max(r.LastBootEpoch, root.BootEpoch)
+		r.Dirs = append(r.Dirs, meta.BackendDir{UUID: root.UUID.String(), Path: root.Path, BootEpoch: root.BootEpoch()})
+		r.LastBootEpoch = max(r.LastBootEpoch, root.BootEpoch())
 	}
 	if len(acceptLoss) > 0 {
 		for _, x := range b.e.Replicas() {

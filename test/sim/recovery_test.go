@@ -55,7 +55,7 @@ func TestABackendThatStartsOnAFullDiskMakesRoom(t *testing.T) {
 		o.addBackend("", 20*bulkSize)
 		c.until(recoveryTime, n.name+" has started again, with room", func() bool {
 			b := n.backend()
-			return full.over() && b != nil && !b.Engine.DiskRoots()[0].Full()
+			return full.over() && b != nil && !b.Engine.Roots()[0].Full()
 		})
 		n.capacity.foreign.Store(0)
 		c.until(recoveryTime, "the cluster is healthy", o.healthy)

@@ -126,7 +126,7 @@ func TestKeyIndexCountsAtOnce(t *testing.T) {
 			if size := live(); size >= quota {
 				t.Errorf("%d bytes after the DELETE, with a quota of %d", size, quota)
 			}
-			must(t, engine.DiskRoots()[0].DB.Flush())
+			must(t, engine.Roots()[0].DB.Flush())
 			_, err := engine.Measure(t.Context(), part.ID, part.Tablets[0].ID, c.version(t, "d", "t"), true)
 			must(t, err)
 			if size := live(); size >= quota {

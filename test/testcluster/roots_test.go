@@ -68,7 +68,7 @@ func TestABackendLosesADisk(t *testing.T) {
 	c.committed(t)
 	c.awaitHealthy(t, "t", 3)
 	c.sameRows(t, "t", rows)
-	if roots := c.BEs[0].Node.Engine.Roots(); roots[0].Err == nil || roots[1].Err != nil {
+	if roots := c.BEs[0].Node.Engine.Roots(); roots[0].Err() == nil || roots[1].Err() != nil {
 		t.Errorf("roots %+v", roots)
 	}
 	if !poll(t, time.Minute, func() bool { return strings.Contains(s.text("SHOW BACKENDS"), "1 storage roots are out of service") }) {

@@ -90,7 +90,7 @@ func (s *Store) Run(ctx context.Context) {
 // forgetIfNeeded starts over from the files after damage, and when a root runs short of space.
 func (u *upkeep) forgetIfNeeded() {
 	forget := u.damaged.Load()
-	for _, root := range u.Engine.DiskRoots() {
+	for _, root := range u.Engine.Roots() {
 		if len(u.entries) > 0 && root.Short() {
 			forget, u.short[root] = forget || !u.lacksSpace(root), time.Now()
 		}
@@ -210,7 +210,7 @@ func (u *upkeep) tidy() {
 	u.mu.Unlock()
 
 	u.stored = map[string][]string{}
-	for _, root := range u.Engine.DiskRoots() {
+	for _, root := range u.Engine.Roots() {
 		if root.Err() != nil {
 			continue
 		}
