@@ -33,34 +33,22 @@ const (
 	flagAggregation
 )
 
+func flagIf(set bool, flag byte) byte {
+	if set {
+		return flag
+	}
+	return 0
+}
+
 // AppendColumns appends the encoding of a column list (docs/internals/format/rowset.md).
 func AppendColumns(dst []byte, cols []value.Column) []byte {
 	dst = append(dst, columnsVersion)
 	dst = binary.AppendUvarint(dst, uint64(len(cols)))
 	for i := range cols {
 		c := &cols[i]
-		var flags byte
-		if c.Nullable {
-			flags |= flagNullable
-		}
-		if c.Key {
-			flags |= flagKey
-		}
-		if c.DeleteSign {
-			flags |= flagDeleteSign
-		}
-		if c.RowStore {
-			flags |= flagRowStore
-		}
-		if c.Sequence {
-			flags |= flagSequence
-		}
-		if c.Default != nil {
-			flags |= flagDefault
-		}
-		if c.Aggregation != value.NoAggregation {
-			flags |= flagAggregation
-		}
+		flags := flagIf(c.Nullable, flagNullable) | flagIf(c.Key, flagKey) | flagIf(c.DeleteSign, flagDeleteSign) |
+			flagIf(c.Sequence, flagSequence) | flagIf(c.RowStore, flagRowStore) | flagIf(c.Default != nil, flagDefault) |
+			flagIf(c.Aggregation != value.NoAggregation, flagAggregation)
 		dst = binary.AppendUvarint(dst, uint64(uint32(c.UniqueID)))
 		dst = append(dst, byte(c.Type.Kind), c.Type.Precision, c.Type.Scale)
 		dst = binary.AppendUvarint(dst, uint64(c.Type.Length))
