@@ -12,7 +12,6 @@ import (
 	"dorisgo/block"
 	"dorisgo/block/parquet"
 	"dorisgo/internal/filesum"
-	"dorisgo/internal/fsutil"
 	"dorisgo/storage/rowfile"
 	"dorisgo/storage/rowio"
 	"dorisgo/storage/rowset"
@@ -33,18 +32,15 @@ func Files(s *rowio.Live) (files []rowfile.File) {
 func ReadFile(fs vfs.FS, f rowfile.File) (*block.Block, error) {
 	expand := cmp.Or(f.Source, &filesum.Source{}).Expand
 	f.Source = &filesum.Source{
-		Expand:  expand,
-		Open:    func(path string) (filesum.File, error) { return fs.Open(path) },
-		Sums:    func(context.Context) (filesum.Sums, error) { return sumsOf(fs, f.Path) },
+		Expand: expand,
+		Open:   func(path string) (filesum.File, error) { return fs.Open(path) },
+		Sums: func(ctx context.Context) (filesum.Sums, error) {
+			sums, _, err := rowfile.Sum(ctx, fs, f.Path)
+			return sums, err
+		},
 		Damaged: func(how string) error { return fmt.Errorf("%s is %s", f.Path, how) },
 	}
 	return Collect(f.Columns, rowfile.Codec{}.Read(context.Background(), f, f.Columns))
-}
-
-func sumsOf(fs vfs.FS, path string) (sums filesum.Sums, _ error) {
-	data, err := fsutil.ReadFile(fs, path)
-	_, _ = sums.Write(data) // never fails
-	return sums, err
 }
 
 // Collect makes one block of rows of cols.
