@@ -1,6 +1,8 @@
 package dispatch
 
 import (
+	"slices"
+
 	"dorisgo/doriserr"
 	"dorisgo/query/plan"
 )
@@ -11,10 +13,11 @@ type failover struct {
 	avoid plan.Avoid
 	// gone are the places that said that a version is gone: the first time the
 	// query is planned again at the version that is visible then.
-	gone  map[doriserr.Place]bool
+	gone  []doriserr.Place
 	plans int
 	// lost is how many coordinators went away while they ran it.
 	lost int
+	// last is the latest failure, as the client would be told of it.
 	last error
 }
 
@@ -32,10 +35,7 @@ func failedAt(p *plan.Plan, err error) (doriserr.Place, bool) {
 	if place, ok := doriserr.PlaceOf(err); ok {
 		return place, true
 	}
-	if unreachable(err) {
-		return doriserr.Place{BackendID: p.Coordinator.ID}, true
-	}
-	return doriserr.Place{}, false
+	return doriserr.Place{BackendID: p.Coordinator.ID}, unreachable(err)
 }
 
 // unreachable reports whether err says that a backend is gone.
@@ -51,11 +51,11 @@ func (f *failover) again(p *plan.Plan, place doriserr.Place, at progress, err er
 	if f.plans++; at == begun || f.plans >= maxPlans {
 		return false
 	}
-	unreached := place.TabletID == 0
-	if unreached && place.BackendID == p.Coordinator.ID && p.Request.GetOutfile() != nil {
+	unreached := place == doriserr.Place{BackendID: p.Coordinator.ID}
+	if unreached && p.Request.GetOutfile() != nil {
 		return false // it may have written the files
 	}
-	if unreached && at == running && place.BackendID == p.Coordinator.ID {
+	if unreached && at == running {
 		if f.lost++; f.lost >= maxLost {
 			return false
 		}
@@ -66,16 +66,10 @@ func (f *failover) again(p *plan.Plan, place doriserr.Place, at progress, err er
 
 // learn notes what the next plan leaves out.
 func (f *failover) learn(place doriserr.Place, err error) {
-	switch {
-	case doriserr.Is(err, doriserr.VersionGone) && !f.gone[place]:
-		if f.gone == nil {
-			f.gone = map[doriserr.Place]bool{}
-		}
-		f.gone[place] = true
-	case place.TabletID == 0:
-		f.avoid.Backend(place.BackendID)
-	default:
-		f.avoid.Replica(place.TabletID, place.BackendID)
+	if doriserr.Is(err, doriserr.VersionGone) && !slices.Contains(f.gone, place) {
+		f.gone = append(f.gone, place)
+	} else {
+		f.avoid = append(f.avoid, place)
 	}
 }
 

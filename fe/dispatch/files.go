@@ -77,7 +77,7 @@ func (d *Dispatcher) PinFiles(ctx context.Context, user string, tableID int64) (
 		for _, id := range f.doubted {
 			suspects.Raise(id, fepb.Suspicion_DOUBTFUL)
 		}
-		p, err := d.planPins(user, tableID, &plan.Query{Avoid: &f.avoid, Suspects: suspects})
+		p, err := d.planPins(user, tableID, &plan.Query{Avoid: f.avoid, Suspects: suspects})
 		if err != nil {
 			return nil, f.noPlan(err)
 		}

@@ -22,7 +22,7 @@ func (d *Dispatcher) Lookup(ctx context.Context, at point.Versions, reads ...*po
 	var f failover
 	for {
 		versions := maps.Clone(at)
-		calls, err := point.Route(d.Catalog.View, &plan.Query{Avoid: &f.avoid, Suspects: d.Router.Suspects(), Near: d.Router.Near(d.Zone)}, versions, reads)
+		calls, err := point.Route(d.Catalog.View, &plan.Query{Avoid: f.avoid, Suspects: d.Router.Suspects(), Near: d.Router.Near(d.Zone)}, versions, reads)
 		if err != nil {
 			return f.noPlan(err)
 		}

@@ -65,12 +65,12 @@ func (d *Dispatcher) Insert(ctx context.Context, r *Query, attempt func(bepb.Bac
 func (d *Dispatcher) tryPlans(ctx context.Context, r *Query, run func(*plan.Plan) (progress, error)) error {
 	var f failover
 	tr := r.Statement
-	r.Avoid = &f.avoid
 	r.Run = func(p *plan.Plan) (*block.Block, []*bepb.FragmentProfile, error) {
 		r.Visits.note(p.Coordinator.ID, p.Request)
 		return d.fetch(ctx, p)
 	}
 	for {
+		r.Avoid = f.avoid
 		if err := d.Plan(r); err != nil {
 			return f.noPlan(err)
 		}
@@ -81,16 +81,15 @@ func (d *Dispatcher) tryPlans(ctx context.Context, r *Query, run func(*plan.Plan
 		if err == nil {
 			return nil
 		}
-		failed := d.queryError(tr, p, err)
-		if !d.tryAgain(ctx, &f, p, at, err, failed) {
-			return failed
+		f.last = d.queryError(tr, p, err)
+		if !d.tryAgain(ctx, &f, p, at, err) {
+			return f.last
 		}
 	}
 }
 
-// tryAgain learns from the error of a plan, which the client would be told as failed, and reports
-// whether another plan is worth it.
-func (d *Dispatcher) tryAgain(ctx context.Context, f *failover, p *plan.Plan, at progress, err, failed error) bool {
+// tryAgain learns from the error of a plan, and reports whether another plan is worth it.
+func (d *Dispatcher) tryAgain(ctx context.Context, f *failover, p *plan.Plan, at progress, err error) bool {
 	place, ok := failedAt(p, err)
 	if !ok || ctx.Err() != nil {
 		return false
@@ -102,9 +101,8 @@ func (d *Dispatcher) tryAgain(ctx context.Context, f *failover, p *plan.Plan, at
 	if !f.again(p, place, at, err) {
 		return false
 	}
-	f.last = failed
 	d.again.Add(1)
-	d.Logger.Warn("query failed on a backend, planning it again", "backend_id", p.Coordinator.ID, "err", failed)
+	d.Logger.Warn("query failed on a backend, planning it again", "backend_id", p.Coordinator.ID, "err", f.last)
 	return true
 }
 

@@ -56,7 +56,7 @@ func (d *Dispatcher) Relay(ctx context.Context, handle []byte, remoteHost string
 
 func (d *Dispatcher) readScan(ctx context.Context, request *bepb.QueryRequest, take func(*block.Block) error) error {
 	for f := new(failover); ; {
-		p, err := plan.Place(d.Catalog.View, &plan.Query{Seed: d.queries.Add(1), Avoid: &f.avoid, Suspects: d.Router.Suspects()}, request)
+		p, err := plan.Place(d.Catalog.View, &plan.Query{Seed: d.queries.Add(1), Avoid: f.avoid, Suspects: d.Router.Suspects()}, request)
 		if err != nil {
 			return f.noPlan(err)
 		}
@@ -64,12 +64,12 @@ func (d *Dispatcher) readScan(ctx context.Context, request *bepb.QueryRequest, t
 		if err == nil {
 			return nil
 		}
-		failed := err
+		f.last = err
 		if doriserr.Is(err, doriserr.Unknown) {
-			failed = doriserr.New(doriserr.NoBackend, "backend %d (%s), which ran the scan, failed: %s", p.Coordinator.ID, p.Coordinator.Host, err)
+			f.last = doriserr.New(doriserr.NoBackend, "backend %d (%s), which ran the scan, failed: %s", p.Coordinator.ID, p.Coordinator.Host, err)
 		}
-		if !d.tryAgain(ctx, f, p, at, err, failed) {
-			return failed
+		if !d.tryAgain(ctx, f, p, at, err) {
+			return f.last
 		}
 	}
 }

@@ -13,7 +13,7 @@ func (r *reader) isFiles(i int) bool { return r.Statement.Tables[i].Files != nil
 
 // reachable refuses files on a backend that cannot be used.
 func (r *reader) reachable(call *logical.FileCall) error {
-	if call.Backend != 0 && (!r.st.IsAlive(call.Backend) || r.Avoid.HasBackend(call.Backend)) {
+	if call.Backend != 0 && (!r.st.IsAlive(call.Backend) || r.Avoid.hasBackend(call.Backend)) {
 		return doriserr.New(doriserr.NoBackend, "backend %d, which has the files of %s(), is not alive", call.Backend, call.Function)
 	}
 	return nil

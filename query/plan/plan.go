@@ -40,8 +40,8 @@ type Query struct {
 	Sees func(db, view string) bool
 	// Seed spreads queries over replicas: the same seed chooses the same ones.
 	Seed uint64
-	// Avoid is what failed before; nil is nothing.
-	Avoid *Avoid
+	// Avoid is what failed before.
+	Avoid Avoid
 	// Suspects are backends that are used only where nothing better is left.
 	Suspects router.Suspects
 	// Near are preferred among equally sound backends.

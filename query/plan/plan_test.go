@@ -272,7 +272,7 @@ func TestAvoid(t *testing.T) {
 	tb := r.create("t", []int{0, 1, 2}, []int{0, 1, 2})
 	var avoid Avoid
 	plan := func() string {
-		p, err := Make(r.view, &Query{Statement: r.statement(reads("t")), Avoid: &avoid})
+		p, err := Make(r.view, &Query{Statement: r.statement(reads("t")), Avoid: avoid})
 		if err != nil {
 			return err.Error()
 		}
@@ -289,10 +289,10 @@ func TestAvoid(t *testing.T) {
 		want  string
 	}{
 		{func() {}, "0 [0 0]++"},
-		{func() { avoid.Replica(tablets[0].ID, r.bes[0]) }, "1 [1 1]++"},
-		{func() { avoid.Replica(tablets[1].ID, r.bes[1]) }, "2 [2 2]++"},
-		{func() { avoid.Backend(r.bes[2]) }, "0 [1 0]--"},
-		{func() { avoid.Backend(r.bes[0]) }, fmt.Sprintf("tablet %d of table t has no replica that can be read: backend %d (be0) failed, backend %d (be1) failed, backend %d (be2) failed",
+		{func() { avoid = append(avoid, doriserr.Place{BackendID: r.bes[0], TabletID: tablets[0].ID}) }, "1 [1 1]++"},
+		{func() { avoid = append(avoid, doriserr.Place{BackendID: r.bes[1], TabletID: tablets[1].ID}) }, "2 [2 2]++"},
+		{func() { avoid = append(avoid, doriserr.Place{BackendID: r.bes[2]}) }, "0 [1 0]--"},
+		{func() { avoid = append(avoid, doriserr.Place{BackendID: r.bes[0]}) }, fmt.Sprintf("tablet %d of table t has no replica that can be read: backend %d (be0) failed, backend %d (be1) failed, backend %d (be2) failed",
 			tablets[1].ID, r.bes[0], r.bes[1], r.bes[2])},
 	} {
 		step.avoid()
@@ -300,11 +300,11 @@ func TestAvoid(t *testing.T) {
 			t.Errorf("%s, want %s", got, step.want)
 		}
 	}
-	if _, err := Make(r.view, &Query{Statement: r.statement("SELECT 1"), Avoid: &avoid}); err != nil {
+	if _, err := Make(r.view, &Query{Statement: r.statement("SELECT 1"), Avoid: avoid}); err != nil {
 		t.Errorf("a statement without tables: %v", err)
 	}
-	avoid.Backend(r.bes[1])
-	if _, err := Make(r.view, &Query{Statement: r.statement("SELECT 1"), Avoid: &avoid}); !doriserr.Is(err, doriserr.NoBackend) {
+	avoid = append(avoid, doriserr.Place{BackendID: r.bes[1]})
+	if _, err := Make(r.view, &Query{Statement: r.statement("SELECT 1"), Avoid: avoid}); !doriserr.Is(err, doriserr.NoBackend) {
 		t.Errorf("all backends are avoided: %v", err)
 	}
 }

@@ -181,7 +181,7 @@ func (q *Query) Holders(st *meta.State, t *meta.Table, part *meta.Partition, tb 
 	var on []int64
 	for _, rep := range tb.Replicas {
 		b := st.Backend(rep.BackendID)
-		if b != nil && b.Alive && !rep.Cloning && !q.Avoid.HasReplica(tb.ID, b.ID) && st.GapFree(part.ID, tb.ID, b.ID) >= version {
+		if b != nil && b.Alive && !rep.Cloning && !q.Avoid.hasReplica(tb.ID, b.ID) && st.GapFree(part.ID, tb.ID, b.ID) >= version {
 			on = append(on, b.ID)
 		}
 	}
@@ -197,7 +197,7 @@ func (q *Query) Holders(st *meta.State, t *meta.Table, part *meta.Partition, tb 
 func (r *reader) coordinator() *meta.Backend {
 	var usable []int64
 	for _, b := range r.st.Backends() {
-		if b.Alive && !r.Avoid.HasBackend(b.ID) {
+		if b.Alive && !r.Avoid.hasBackend(b.ID) {
 			usable = append(usable, b.ID)
 		}
 	}
@@ -254,7 +254,7 @@ func (r *reader) describe(part *meta.Partition, t *meta.Tablet, version int64) s
 			out = append(out, fmt.Sprintf("backend %d is unknown", rep.BackendID))
 		case !b.Alive:
 			out = append(out, fmt.Sprintf("backend %d (%s) is not alive", b.ID, b.Host))
-		case r.Avoid.HasReplica(t.ID, b.ID):
+		case r.Avoid.hasReplica(t.ID, b.ID):
 			out = append(out, fmt.Sprintf("backend %d (%s) failed", b.ID, b.Host))
 		case rep.Cloning && !slices.ContainsFunc(t.Replicas, func(o meta.Replica) bool { return !o.Cloning }):
 			out = append(out, fmt.Sprintf("the replica on backend %d (%s) is damaged or lost, and there is none to copy it from", b.ID, b.Host))
