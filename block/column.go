@@ -1,9 +1,7 @@
 package block
 
 import (
-	"encoding/binary"
 	"fmt"
-	"math"
 
 	"dorisgo/value"
 )
@@ -71,30 +69,11 @@ func (c *Column) Int64(i int) int64 {
 	if c.width == 0 || c.width > 8 {
 		panic(fmt.Sprintf("block: Int64 of a %s column", c.typ))
 	}
-	return signedOf(c.Raw(i))
-}
-
-// signedOf reads an integer of 1, 2, 4 or 8 bytes.
-func signedOf(p []byte) int64 {
-	switch len(p) {
-	case 1:
-		return int64(int8(p[0]))
-	case 2:
-		return int64(int16(binary.LittleEndian.Uint16(p)))
-	case 4:
-		return int64(int32(binary.LittleEndian.Uint32(p)))
-	}
-	return int64(binary.LittleEndian.Uint64(p))
+	return value.Int64FromBytes(c.Raw(i))
 }
 
 // Float64 is value i of a Float or Double column.
-func (c *Column) Float64(i int) float64 {
-	p := c.Raw(i)
-	if c.width == 4 {
-		return float64(math.Float32frombits(binary.LittleEndian.Uint32(p)))
-	}
-	return math.Float64frombits(binary.LittleEndian.Uint64(p))
-}
+func (c *Column) Float64(i int) float64 { return value.Float64FromBytes(c.Raw(i)) }
 
 // Int128 is value i of a LargeInt or Decimal column.
 func (c *Column) Int128(i int) value.Int128 { return value.Int128FromBytes(c.Raw(i)) }

@@ -1,7 +1,6 @@
 package block
 
 import (
-	"encoding/binary"
 	"math"
 
 	"dorisgo/value"
@@ -15,7 +14,7 @@ const twoDays = 48 * 3600 * 1_000_000
 func (c *Column) AppendExact(t *value.Type, raw []byte, o *ConvertOptions) (ok bool) {
 	k := c.typ.Kind
 	if k >= value.TinyInt && k <= value.BigInt && t.Kind >= value.TinyInt && t.Kind <= value.BigInt {
-		n := signedOf(raw)
+		n := value.Int64FromBytes(raw)
 		if ok = value.InIntegerRange(n, k); ok {
 			c.AppendInt64(n)
 		}
@@ -27,17 +26,15 @@ func (c *Column) AppendExact(t *value.Type, raw []byte, o *ConvertOptions) (ok b
 	switch k {
 	case value.Boolean:
 		ok = raw[0] <= 1
-	case value.Float: // all NaNs become one
-		ok = !math.IsNaN(float64(math.Float32frombits(binary.LittleEndian.Uint32(raw))))
-	case value.Double:
-		ok = !math.IsNaN(math.Float64frombits(binary.LittleEndian.Uint64(raw)))
+	case value.Float, value.Double: // all NaNs become one
+		ok = !math.IsNaN(value.Float64FromBytes(raw))
 	case value.Decimal:
 		ok = t.Scale == c.typ.Scale && value.Int128FromBytes(raw).FitsDecimal(c.typ.Precision)
 	case value.Date:
-		days := signedOf(raw)
+		days := value.Int64FromBytes(raw)
 		ok = days >= int64(value.MinDate) && days <= int64(value.MaxDate)
 	case value.DateTime:
-		micros := signedOf(raw)
+		micros := value.Int64FromBytes(raw)
 		ok = micros >= value.MinDateTime+twoDays && micros <= value.MaxDateTime-twoDays && t.IsInstant() == c.typ.IsInstant() && micros%unitOfScale[c.typ.Scale] == 0
 	case value.Array:
 		if t.Of != c.typ.Of || len(raw) > o.stringLimit() || !c.Fits(len(raw)) {

@@ -1,6 +1,7 @@
 package value
 
 import (
+	"encoding/binary"
 	"math"
 	"strconv"
 	"unsafe"
@@ -65,4 +66,12 @@ func AppendFloat(dst []byte, v float64, k Kind) []byte {
 		format = 'e'
 	}
 	return strconv.AppendFloat(dst, v, format, -1, bits)
+}
+
+// Float64FromBytes reads a physical FLOAT or DOUBLE.
+func Float64FromBytes(p []byte) float64 {
+	if len(p) == 4 {
+		return float64(math.Float32frombits(binary.LittleEndian.Uint32(p)))
+	}
+	return math.Float64frombits(binary.LittleEndian.Uint64(p))
 }

@@ -1,6 +1,9 @@
 package value
 
-import "math"
+import (
+	"encoding/binary"
+	"math"
+)
 
 // IntegerRange is the limits of TINYINT to BIGINT.
 func IntegerRange(k Kind) (lo, hi int64) {
@@ -67,4 +70,17 @@ func parseShortInteger(b []byte) (int64, bool) {
 		v = -v
 	}
 	return v, true
+}
+
+// Int64FromBytes reads a physical integer of 1, 2, 4 or 8 bytes.
+func Int64FromBytes(p []byte) int64 {
+	switch len(p) {
+	case 1:
+		return int64(int8(p[0]))
+	case 2:
+		return int64(int16(binary.LittleEndian.Uint16(p)))
+	case 4:
+		return int64(int32(binary.LittleEndian.Uint32(p)))
+	}
+	return int64(binary.LittleEndian.Uint64(p))
 }

@@ -2,7 +2,6 @@ package value
 
 import (
 	"encoding/binary"
-	"math"
 	"strconv"
 )
 
@@ -22,10 +21,8 @@ func AppendText(dst []byte, t Type, raw []byte) []byte {
 		return strconv.AppendInt(dst, int64(binary.LittleEndian.Uint64(raw)), 10)
 	case LargeInt:
 		return AppendInt128(dst, Int128FromBytes(raw))
-	case Float:
-		return AppendFloat(dst, float64(math.Float32frombits(binary.LittleEndian.Uint32(raw))), Float)
-	case Double:
-		return AppendFloat(dst, math.Float64frombits(binary.LittleEndian.Uint64(raw)), Double)
+	case Float, Double:
+		return AppendFloat(dst, Float64FromBytes(raw), t.Kind)
 	case Decimal:
 		return AppendDecimal(dst, Int128FromBytes(raw), t.Scale)
 	case Date:

@@ -2,9 +2,7 @@ package parquet
 
 import (
 	"cmp"
-	"encoding/binary"
 	"io"
-	"math"
 	"strings"
 	"unicode/utf8"
 
@@ -199,17 +197,11 @@ func isBound(as format.Type, b thrift.Null[string]) bool {
 // compareBounds need not tell the zeros of floats apart: a Writer's lower bound is never 0, and
 // its upper one never -0.
 func compareBounds(as format.Type, a, b string) int {
-	word := func(s string) uint32 { return binary.LittleEndian.Uint32([]byte(s)) }
-	long := func(s string) uint64 { return binary.LittleEndian.Uint64([]byte(s)) }
 	switch as {
-	case format.Int32:
-		return cmp.Compare(int32(word(a)), int32(word(b)))
-	case format.Int64:
-		return cmp.Compare(int64(long(a)), int64(long(b)))
-	case format.Float:
-		return cmp.Compare(math.Float32frombits(word(a)), math.Float32frombits(word(b)))
-	case format.Double:
-		return cmp.Compare(math.Float64frombits(long(a)), math.Float64frombits(long(b)))
+	case format.Int32, format.Int64:
+		return cmp.Compare(value.Int64FromBytes([]byte(a)), value.Int64FromBytes([]byte(b)))
+	case format.Float, format.Double:
+		return cmp.Compare(value.Float64FromBytes([]byte(a)), value.Float64FromBytes([]byte(b)))
 	case format.FixedLenByteArray:
 		return cmp.Or(cmp.Compare(int8(a[0]), int8(b[0])), strings.Compare(a, b))
 	default:

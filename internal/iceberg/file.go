@@ -87,14 +87,14 @@ func singleValue(t value.Type, b []byte, side float64) []byte {
 	case t.Kind == value.Boolean || len(b) != 4 && len(b) != 8:
 		return nil
 	case t.Kind == value.Decimal:
-		n, be := integer(b), binary.BigEndian
+		n, be := value.Int64FromBytes(b), binary.BigEndian
 		return decimalBound(t, be.AppendUint64(be.AppendUint64(nil, uint64(n>>63)), uint64(n)))
 	case len(b) > max(t.Width(), 4):
 		return nil
 	case !isFloat(t):
-		return le.AppendUint64(nil, uint64(integer(b)))[:max(t.Width(), 4)]
+		return le.AppendUint64(nil, uint64(value.Int64FromBytes(b)))[:max(t.Width(), 4)]
 	}
-	f := float(b)
+	f := value.Float64FromBytes(b)
 	if f == 0 {
 		f = math.Copysign(0, side)
 	}
@@ -105,21 +105,6 @@ func singleValue(t value.Type, b []byte, side float64) []byte {
 		return le.AppendUint32(nil, math.Float32bits(float32(f)))
 	}
 	return le.AppendUint64(nil, math.Float64bits(f))
-}
-
-// integer and float read 4 or 8 little-endian bytes.
-func integer(b []byte) int64 {
-	if len(b) == 4 {
-		return int64(int32(binary.LittleEndian.Uint32(b)))
-	}
-	return int64(binary.LittleEndian.Uint64(b))
-}
-
-func float(b []byte) float64 {
-	if len(b) == 4 {
-		return float64(math.Float32frombits(binary.LittleEndian.Uint32(b)))
-	}
-	return math.Float64frombits(binary.LittleEndian.Uint64(b))
 }
 
 // decimalBound drops the bytes of a big-endian number that only repeat its sign, as the specification

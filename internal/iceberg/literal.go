@@ -26,11 +26,11 @@ func boundKey(t value.Type, b []byte) string {
 	case isString(t) || t.Kind == value.Boolean:
 		return string(b)
 	case isFloat(t):
-		return floatKey(float(b))
+		return floatKey(value.Float64FromBytes(b))
 	case t.Kind == value.Decimal:
 		return decimalKey(b)
 	}
-	return integerKey(integer(b))
+	return integerKey(value.Int64FromBytes(b))
 }
 
 func integerKey(n int64) string {

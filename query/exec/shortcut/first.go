@@ -205,18 +205,11 @@ func (k *ranking) reach(dst, v []byte) []byte {
 		return v
 	}
 	most := int64(uint64(1)<<(8*len(v)-1) - 1)
-	n := min(integer(v), most-k.Reach) + k.Reach
+	n := min(value.Int64FromBytes(v), most-k.Reach) + k.Reach
 	if k.descending {
-		n = max(integer(v), -most-1+k.Reach) - k.Reach
+		n = max(value.Int64FromBytes(v), -most-1+k.Reach) - k.Reach
 	}
 	return binary.LittleEndian.AppendUint64(dst, uint64(n))[:len(v)]
-}
-
-// integer reads a physical value of up to 64 bits.
-func integer(v []byte) int64 {
-	var word [8]byte
-	copy(word[8-len(v):], v)
-	return int64(binary.LittleEndian.Uint64(word[:])) >> (64 - 8*len(v))
 }
 
 // narrow takes the rows that come too late out of the scan.

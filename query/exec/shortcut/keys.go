@@ -78,12 +78,16 @@ func (s *summary) valuesOf(ctx context.Context, u *tablescan.Unit, column int) (
 		return values, true, err
 	}
 	stats, err := u.Stats(ctx, column)
-	if !stats.Bounded || uint64(integer(stats.Max)-integer(stats.Min)) >= uint64(u.Rows) {
+	if !stats.Bounded {
+		return nil, false, err
+	}
+	least, most := value.Int64FromBytes(stats.Min), value.Int64FromBytes(stats.Max)
+	if uint64(most-least) >= uint64(u.Rows) {
 		return nil, false, err
 	}
 	values = block.New([]value.Type{typ}).Col(0)
-	for n := range integer(stats.Max) - integer(stats.Min) + 1 {
-		values.AppendInt64(integer(stats.Min) + n)
+	for n := range most - least + 1 {
+		values.AppendInt64(least + n)
 	}
 	if stats.Nulls != 0 {
 		values.AppendNull()

@@ -24,7 +24,7 @@ func TestDeepOffsetSortsOnce(t *testing.T) {
 		}
 		k.offer(values)
 	}
-	if !k.full || integer(k.last) != count-1 || k.credit > 0 {
+	if !k.full || value.Int64FromBytes(k.last) != count-1 || k.credit > 0 {
 		t.Errorf("the last leader is %x, and %d rows may still be probed", k.last, k.credit)
 	}
 }
