@@ -18,6 +18,9 @@ func New(types []value.Type) *Block {
 	return b
 }
 
+// Of is a block of one column, whose memory it shares.
+func Of(c *Column) *Block { return &Block{cols: []Column{*c}, rows: c.rows} }
+
 // Rows is the number of complete rows: those counted by EndRow(s).
 func (b *Block) Rows() int { return b.rows }
 

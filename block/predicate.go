@@ -57,14 +57,8 @@ func AllRows() Predicate {
 
 // InPairs matches the rows whose values in two columns are a row of pairs.
 func InPairs(first, second value.Column, pairs *Block) Predicate {
-	order := pairs.SortPermutation([]int{0, 1})
-	values := func(i int) *Block {
-		b := New([]value.Type{pairs.Col(i).Type()})
-		b.Col(0).Gather(pairs.Col(i), order)
-		b.EndRows(len(order))
-		return b
-	}
-	return Predicate{{Column: first, Op: In, Values: values(0)}, {Column: second, Op: Paired, Values: values(1)}}
+	sorted := pairs.Gather(pairs.SortPermutation([]int{0, 1}))
+	return Predicate{{Column: first, Op: In, Values: Of(sorted.Col(0))}, {Column: second, Op: Paired, Values: Of(sorted.Col(1))}}
 }
 
 // InTuples matches the rows whose values in some columns have one of some hashes, which are in ascending order.

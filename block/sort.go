@@ -19,6 +19,15 @@ func RowNumbers(n int) []int32 {
 	return rows
 }
 
+// ColumnNumbers is RowNumbers for columns.
+func ColumnNumbers(n int) []int {
+	cols := make([]int, n)
+	for i := range cols {
+		cols[i] = i
+	}
+	return cols
+}
+
 // SortPermutation is the order of the rows by the columns keyCols and then by
 // row number: stable, NULL before all values. Without columns it is the rows
 // as they are.

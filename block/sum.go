@@ -15,10 +15,7 @@ const (
 // same rows in any order, in any number of blocks. ids name the columns in it,
 // one for each, and tell them apart whatever order they are in.
 func (b *Block) SumRows(ids []int32) uint64 {
-	order := make([]int, len(b.cols))
-	for i := range order {
-		order[i] = i
-	}
+	order := ColumnNumbers(len(b.cols))
 	slices.SortFunc(order, func(x, y int) int { return cmp.Compare(ids[x], ids[y]) })
 	var sum uint64
 	var num [9]byte

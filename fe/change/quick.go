@@ -18,8 +18,6 @@ type cell struct {
 	i   int
 }
 
-func newCell(t value.Type) cell { return cell{col: block.New([]value.Type{t}).Col(0)} }
-
 // quick is an assigned expression that package eval computes, which spares the engine.
 type quick struct {
 	expr syntax.Expr
@@ -63,7 +61,7 @@ func (q *quick) eval(r row) (cell, error) {
 		return cell{}, err
 	}
 	v = v.For(q.into)
-	out := newCell(v.Type)
+	out := cell{col: block.NewColumn(v.Type)}
 	v.AppendTo(out.col)
 	return out, nil
 }

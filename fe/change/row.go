@@ -135,10 +135,7 @@ func (k *keySet) add(r row, cols []int) int {
 
 // addAll adds a block of key columns, and returns k.
 func (k *keySet) addAll(keys *block.Block) *keySet {
-	cols := make([]int, keys.NumCols())
-	for i := range cols {
-		cols[i] = i
-	}
+	cols := block.ColumnNumbers(keys.NumCols())
 	for i := range keys.Rows() {
 		k.add(row{keys, i}, cols)
 	}

@@ -142,18 +142,10 @@ func (g *target) finish(o *outcome, next []row, deletes bool) (err error) {
 	return nil
 }
 
-func (u *Update) allColumns() []int {
-	all := make([]int, len(u.Columns))
-	for i := range all {
-		all[i] = i
-	}
-	return all
-}
-
 // Query selects the matching rows and their new values, up to limit of them unless the
 // statement has a LIMIT or limit is 0.
 func (u *Update) Query(limit int) *syntax.Select {
-	q := u.query(u.selectList(u.allColumns(), u.set))
+	q := u.query(u.selectList(block.ColumnNumbers(len(u.Columns)), u.set))
 	if limit > 0 && q.Limit == nil {
 		q.Limit = integer(limit)
 	}
@@ -179,7 +171,7 @@ func allOf(conds ...syntax.Expr) syntax.Expr {
 // Found makes a step of the result of Query. A row that a join finds several times changes once.
 // from must show the same state of the table as the result.
 func (u *Update) Found(ctx context.Context, result *block.Block, from Reader) (*Step, error) {
-	old, err := u.leading(result, u.allColumns())
+	old, err := u.leading(result, block.ColumnNumbers(len(u.Columns)))
 	if err != nil {
 		return nil, err
 	}

@@ -20,12 +20,7 @@ func withinDomains(t *bepb.QueryTable, in *duck.TableInput) bool {
 func within(b *block.Block, domains domain.Columns) *block.Block {
 	for column, set := range domains {
 		c := b.Col(column)
-		b = b.Where(func(row int) bool {
-			if c.IsNull(row) {
-				return set.Null
-			}
-			return set.Overlaps(c.Raw(row), c.Raw(row))
-		})
+		b = b.Where(func(row int) bool { return set.Has(c.Raw(row), c.IsNull(row)) })
 	}
 	return b
 }

@@ -99,7 +99,7 @@ func (c *Condition) selectRange(table *meta.Table) (used int) {
 	}
 	var prefix []byte
 	if c.prefix != nil {
-		prefix = c.prefix.AppendKey(nil, upTo(c.fixed()), 0)
+		prefix = c.prefix.AppendKey(nil, block.ColumnNumbers(c.fixed()), 0)
 		c.narrow(prefix, pk.After(prefix))
 	}
 	for _, t := range c.tests {
@@ -146,7 +146,7 @@ func (s *Selection) byTablet(t *meta.Table) (shares []share) {
 	if s.Keys != nil {
 		return s.keyShares(t, hashed, parted)
 	}
-	leading := t.Partitioned() && slices.Equal(parted, upTo(len(parted)))
+	leading := t.Partitioned() && slices.Equal(parted, block.ColumnNumbers(len(parted)))
 	for _, part := range t.Partitions {
 		if leading && !part.Meets(meta.Span{From: string(s.Range.From), To: cmp.Or(string(s.Range.To), meta.MaxKey)}) {
 			continue
@@ -163,7 +163,7 @@ func (s *Selection) byTablet(t *meta.Table) (shares []share) {
 }
 
 func (s *Selection) keyShares(t *meta.Table, hashed, parted []int) (shares []share) {
-	l, cols, at := partition.NewLocator(t, t.Epoch), upTo(s.Keys.NumCols()), map[*meta.Tablet]int{}
+	l, cols, at := partition.NewLocator(t, t.Epoch), block.ColumnNumbers(s.Keys.NumCols()), map[*meta.Tablet]int{}
 	l.Columns = parted
 	for row := range s.Keys.Rows() {
 		part := l.Find(s.Keys, row)

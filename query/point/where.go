@@ -200,15 +200,6 @@ func distinct(b *block.Block) *block.Block {
 	if b.Rows() < 2 {
 		return b
 	}
-	cols := upTo(b.NumCols())
+	cols := block.ColumnNumbers(b.NumCols())
 	return b.Gather(slices.CompactFunc(b.SortPermutation(cols), func(i, j int32) bool { return b.CompareRows(cols, int(i), int(j)) == 0 }))
-}
-
-// upTo returns 0, 1, … n-1.
-func upTo(n int) []int {
-	all := make([]int, n)
-	for i := range all {
-		all[i] = i
-	}
-	return all
 }

@@ -43,12 +43,12 @@ func grid() (rows *block.Block, names []string) {
 }
 
 func selects(s *Selection, rows *block.Block, row int) bool {
-	key := rows.AppendKey(nil, upTo(2), row)
+	key := rows.AppendKey(nil, block.ColumnNumbers(2), row)
 	if s.Keys == nil {
 		return bytes.Compare(s.Range.From, key) <= 0 && (s.Range.To == nil || bytes.Compare(key, s.Range.To) < 0)
 	}
 	for i := range s.Keys.Rows() {
-		if bytes.Equal(key, s.Keys.AppendKey(nil, upTo(2), i)) {
+		if bytes.Equal(key, s.Keys.AppendKey(nil, block.ColumnNumbers(2), i)) {
 			return true
 		}
 	}

@@ -136,12 +136,8 @@ func keysWithin(within domain.Columns, have, cols []value.Column) rowfile.Filter
 			if err != nil {
 				return nil, err
 			}
-			b = b.Where(func(row int) bool {
-				if c := key.Col(0); !c.IsNull(row) {
-					return set.Overlaps(c.Raw(row), c.Raw(row))
-				}
-				return set.Null
-			})
+			c := key.Col(0)
+			b = b.Where(func(row int) bool { return set.Has(c.Raw(row), c.IsNull(row)) })
 		}
 		return b, nil
 	}

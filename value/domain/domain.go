@@ -161,6 +161,14 @@ func (s Set) Overlaps(low, high []byte) bool {
 	return i < len(s.Ranges) && compare(s.Type, s.Ranges[i].Low, Bound{Above, high}) < 0
 }
 
+// Has reports whether s contains a value, which may be NULL.
+func (s Set) Has(v []byte, null bool) bool {
+	if null {
+		return s.Null
+	}
+	return s.Overlaps(v, v)
+}
+
 // maxShown is how many ranges String lists.
 const maxShown = 8
 

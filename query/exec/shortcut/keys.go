@@ -85,7 +85,7 @@ func (s *summary) valuesOf(ctx context.Context, u *tablescan.Unit, column int) (
 	if uint64(most-least) >= uint64(u.Rows) {
 		return nil, false, err
 	}
-	values = block.New([]value.Type{typ}).Col(0)
+	values = block.NewColumn(typ)
 	for n := range most - least + 1 {
 		values.AppendInt64(least + n)
 	}
@@ -99,7 +99,7 @@ func (s *summary) valuesOf(ctx context.Context, u *tablescan.Unit, column int) (
 func (s *summary) inDomain(keys *block.Block, row int) bool {
 	for i, column := range s.keys {
 		set, ok := s.Scan.Domain[column]
-		if c := keys.Col(i); ok && (c.IsNull(row) && !set.Null || !c.IsNull(row) && !set.Overlaps(c.Raw(row), c.Raw(row))) {
+		if c := keys.Col(i); ok && !set.Has(c.Raw(row), c.IsNull(row)) {
 			return false
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"dorisgo/block"
 	"dorisgo/block/vector"
 	"dorisgo/storage/tablescan"
-	"dorisgo/value"
 )
 
 // startsOf has a unit's bound in each of the orders, or nil where none of its rows counts.
@@ -58,10 +57,7 @@ func (s *summary) fileAddsNothing(ctx context.Context, u *tablescan.Unit, starts
 	if values == nil {
 		return false, err
 	}
-	keys := block.New([]value.Type{values.Type()})
-	keys.Col(0).AppendColumn(values)
-	keys.EndRows(values.Len())
-	if !s.addsNothing(keys, starts) {
+	if !s.addsNothing(block.Of(values), starts) {
 		return false, nil
 	}
 	s.files[u.Rowset()] = fileVisits{visits.units, starts}

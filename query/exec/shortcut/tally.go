@@ -142,7 +142,7 @@ type slot struct {
 var textSeed = maphash.MakeSeed()
 
 func newTextNumbers(t value.Type) textNumbers {
-	return textNumbers{block.New([]value.Type{t}).Col(0), make([]slot, 64)}
+	return textNumbers{block.NewColumn(t), make([]slot, 64)}
 }
 
 // number gives a value of c the next number if it has none.
