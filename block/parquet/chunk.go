@@ -82,7 +82,7 @@ func (c Chunk) load(d *decoder, in io.ReaderAt, from, to int64) error {
 		return errPage()
 	}
 	d.stored = resize(d.stored, int(to-from)+slack)[:to-from]
-	return (&Reader{in: in}).read(d.stored, from)
+	return readAt(in, d.stored, from)
 }
 
 func (c Chunk) end() int64 { return c.meta.start() + c.meta.Size }
@@ -128,13 +128,19 @@ func (c Chunk) readDictionary(in io.ReaderAt, dst *block.Column) error {
 	if err := c.load(d, in, c.meta.WordsAt, c.meta.DataAt); err != nil {
 		return err
 	}
-	_, page, _, err := d.readPage(d.stored, c.meta, &d.packedDictionary)
+	_, err := d.dictionary(dst, c.meta)
+	return err
+}
+
+// dictionary fills an empty column from the page that d.stored begins with, and returns what follows that page.
+func (d *decoder) dictionary(dst *block.Column, m *chunkMeta) (rest []byte, _ error) {
+	_, page, rest, err := d.readPage(d.stored, m, &d.packedDictionary)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	d.spans, d.words, d.valid = d.spans[:0], d.words[:0], nil
 	ok := true
-	if as := physical(c.typ); as == format.ByteArray || as == format.FixedLenByteArray {
+	if as := physical(dst.Type()); as == format.ByteArray || as == format.FixedLenByteArray {
 		ok = d.plainTexts(as, page)
 		d.rows = len(d.spans)
 		ok = ok && d.storeTexts(dst, page)
@@ -146,9 +152,9 @@ func (c Chunk) readDictionary(in io.ReaderAt, dst *block.Column) error {
 		d.storeWords(dst)
 	}
 	if !ok || d.rows >= vector.MaxDictionary {
-		return errPage()
+		return nil, errPage()
 	}
-	return nil
+	return rest, nil
 }
 
 func plainWord(p []byte, size int) int64 {

@@ -206,7 +206,7 @@ func (w *Writer) copyChunk(p *part, from, column int) chunk {
 	d := decoders.Get().(*decoder)
 	defer decoders.Put(d)
 	d.stored = resize(d.stored, int(size))
-	w.fail(p.in.read(d.stored, start))
+	w.fail(readAt(p.in.file, d.stored, start))
 	w.write(d.stored)
 	return c
 }

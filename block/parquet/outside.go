@@ -76,7 +76,7 @@ func (w *Writer) copyFilters(p *part) {
 		old := p.in.filters.place(p.group, name)
 		stored := make([]byte, old.pages*pageBytes)
 		if old.pages > 0 {
-			w.fail(p.in.read(stored, old.at))
+			w.fail(readAt(p.in.file, stored, old.at))
 		}
 		w.filters.places = append(w.filters.places, filterPlace{w.at, old.pages})
 		w.write(stored)

@@ -12,8 +12,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/parquet-go/parquet-go/encoding/thrift"
-
 	"dorisgo/block"
 	"dorisgo/value"
 )
@@ -62,19 +60,17 @@ func parsePathName(name string) (id int32, path value.Path, ok bool) {
 
 // ColumnNames are those of a file of size bytes. It decodes only the start of the footer, whose rest grows with the file.
 func ColumnNames(in io.ReaderAt, size int64) ([]string, error) {
-	r := &Reader{in: in}
-	length, err := r.footerLength(size)
+	length, err := footerLength(in, size)
 	if err != nil {
 		return nil, err
 	}
 	for _, n := range []int64{min(length, usualSchemaBytes), length} {
 		p := make([]byte, n)
-		if err := r.read(p, size-8-length); err != nil {
+		if err := readAt(in, p, size-8-length); err != nil {
 			return nil, err
 		}
 		var schema []field
-		p = p[min(schemaAt, n):]
-		if thrift.NewDecoder(boundedLists{compact.NewReaderFromBytes(p), len(p)}).Decode(&schema) == nil {
+		if decodeStruct(p[min(schemaAt, n):], &schema) == nil {
 			return fieldNames(schema), nil
 		}
 	}

@@ -26,7 +26,7 @@ func corrupt(format string, args ...any) error {
 
 // Reader reads a file that a Writer wrote. It is safe for concurrent use.
 type Reader struct {
-	in io.ReaderAt
+	file io.ReaderAt
 	// cols are among those that the file was written with.
 	cols    []value.Column
 	places  map[int32]place
@@ -51,8 +51,8 @@ type place struct {
 // Open reads the footer of a file of size bytes. cols are the columns that it was written with;
 // any others that it has cannot be read.
 func Open(in io.ReaderAt, size int64, cols []value.Column) (*Reader, error) {
-	r := &Reader{in: in, cols: cols}
-	p, end, err := r.readFooter(size)
+	r := &Reader{file: in, cols: cols}
+	p, end, err := readFooter(in, size)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +60,7 @@ func Open(in io.ReaderAt, size int64, cols []value.Column) (*Reader, error) {
 	if !bytes.Contains(p, []byte(createdBy)) {
 		return nil, ErrForeign
 	}
-	if err := thrift.NewDecoder(boundedLists{compact.NewReaderFromBytes(p), len(p)}).Decode(&r.footer); err != nil {
+	if err := decodeStruct(p, &r.footer); err != nil {
 		return nil, errors.Join(ErrForeign, err)
 	}
 	f := &r.footer
@@ -81,21 +81,21 @@ func Open(in io.ReaderAt, size int64, cols []value.Column) (*Reader, error) {
 }
 
 // readFooter returns the bytes of the footer, and where they begin.
-func (r *Reader) readFooter(size int64) (p []byte, at int64, _ error) {
-	length, err := r.footerLength(size)
+func readFooter(in io.ReaderAt, size int64) (p []byte, at int64, _ error) {
+	length, err := footerLength(in, size)
 	if err != nil {
 		return nil, 0, err
 	}
 	p, at = make([]byte, length), size-8-length
-	return p, at, r.read(p, at)
+	return p, at, readAt(in, p, at)
 }
 
-func (r *Reader) footerLength(size int64) (int64, error) {
+func footerLength(in io.ReaderAt, size int64) (int64, error) {
 	var tail [8]byte
 	if size < int64(len(magic)+len(tail)) {
 		return 0, corrupt("it has only %d bytes", size)
 	}
-	if err := r.read(tail[:], size-8); err != nil {
+	if err := readAt(in, tail[:], size-8); err != nil {
 		return 0, err
 	}
 	length := int64(binary.LittleEndian.Uint32(tail[:]))
@@ -103,6 +103,11 @@ func (r *Reader) footerLength(size int64) (int64, error) {
 		return 0, corrupt("it has no footer")
 	}
 	return length, nil
+}
+
+// decodeStruct decodes the Thrift value that p begins with.
+func decodeStruct(p []byte, v any) error {
+	return thrift.NewDecoder(boundedLists{compact.NewReaderFromBytes(p), len(p)}).Decode(v)
 }
 
 // boundedLists keeps a damaged length from asking for memory out of proportion.
@@ -145,8 +150,8 @@ func (r *Reader) check(end int64) error {
 	return nil
 }
 
-func (r *Reader) read(p []byte, at int64) error {
-	if n, err := r.in.ReadAt(p, at); n < len(p) {
+func readAt(in io.ReaderAt, p []byte, at int64) error {
+	if n, err := in.ReadAt(p, at); n < len(p) {
 		return fmt.Errorf("cannot read the Parquet file: %w", err)
 	}
 	return nil
@@ -178,7 +183,7 @@ func errLacks(c *value.Column) error {
 // From returns a Reader that reads the same file through in, without decoding the footer again.
 func (r *Reader) From(in io.ReaderAt) *Reader {
 	other := *r
-	other.in = in
+	other.file = in
 	return &other
 }
 
@@ -225,7 +230,7 @@ func (r *Reader) ReadRows(b *block.Block, group int, cols []value.Column, rows [
 	for i := range cols {
 		c, err := r.Chunk(group, &cols[i])
 		if err == nil {
-			err = c.Read(r.in, b.Col(i), rows)
+			err = c.Read(r.file, b.Col(i), rows)
 		}
 		if err != nil {
 			return fmt.Errorf("column %q of row group %d: %w", cols[i].Name, group, err)

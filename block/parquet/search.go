@@ -78,7 +78,7 @@ type pageReader struct {
 func (r pageReader) ReadAt(p []byte, at int64) (n int, _ error) {
 	skip := int(at % pageData)
 	stored := make([]byte, ceil(skip+len(p), pageData)*pageBytes)
-	if err := (&Reader{in: r.file}).read(stored, r.at+at/pageData*pageBytes); err != nil {
+	if err := readAt(r.file, stored, r.at+at/pageData*pageBytes); err != nil {
 		return 0, err
 	}
 	for page := range slices.Chunk(stored, pageBytes) {

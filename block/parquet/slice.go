@@ -135,48 +135,33 @@ func (p *part) readCoded(b *block.Block, ids []int32, base int32, cols []value.C
 		}
 		return p.in.ReadGroup(b, p.group, cols)
 	}
-	d, m := decoders.Get().(*decoder), &chunks[at].Meta
+	d, c := decoders.Get().(*decoder), Chunk{meta: &chunks[at].Meta}
 	defer decoders.Put(d)
-	d.stored = resize(d.stored, int(m.Size)+slack)[:m.Size]
-	if err := p.in.read(d.stored, m.start()); err != nil {
+	if err := c.load(d, p.in.file, c.meta.start(), c.end()); err != nil {
 		return err
 	}
-	present, err := d.dictionaryTexts(b, m)
+	b.Reset()
+	values := b.Col(0)
+	rest, err := d.dictionary(values, c.meta)
 	if err != nil {
 		return err
 	}
-	for row, id := range spread(d, present, int32(b.Rows())) {
+	page, _, err := d.dataPage(rest, c.meta, values.Type())
+	if err != nil {
+		return err
+	}
+	present, ok := d.ids(page, values.Len())
+	if !ok {
+		return errPage()
+	}
+	for row, id := range spread(d, present, int32(values.Len())) {
 		ids[row] = base + id
 	}
 	if d.valid != nil {
-		b.Col(0).AppendNull()
-		b.EndRow()
+		values.AppendNull()
 	}
+	b.EndRows(values.Len())
 	return nil
-}
-
-// dictionaryTexts puts the dictionary of d.stored into b, and returns the places of the values that are not NULL.
-func (d *decoder) dictionaryTexts(b *block.Block, m *chunkMeta) ([]int32, error) {
-	_, dictionary, rest, err := d.readPage(d.stored, m, &d.packedDictionary)
-	if err != nil {
-		return nil, err
-	}
-	page, _, err := d.dataPage(rest, m, b.Col(0).Type())
-	if err != nil {
-		return nil, err
-	}
-	d.spans = d.spans[:0]
-	hasTexts := d.plainTexts(m.Type, dictionary)
-	ids, hasIDs := d.ids(page, len(d.spans))
-	if !hasTexts || !hasIDs {
-		return nil, errPage()
-	}
-	b.Reset()
-	for _, text := range d.spans {
-		b.Col(0).AppendBytes(dictionary[text.from:text.to])
-	}
-	b.EndRows(len(d.spans))
-	return ids, nil
 }
 
 // cutGroups plans the row groups. One whose rows are wider than the others is cut once more.

@@ -62,7 +62,7 @@ type (
 )
 
 func decodeAnyFooter(p []byte) (f anyFooter, _ error) {
-	if err := thrift.NewDecoder(boundedLists{compact.NewReaderFromBytes(p), len(p)}).Decode(&f); err != nil {
+	if err := decodeStruct(p, &f); err != nil {
 		return f, corrupt("its footer is unreadable: %v", err)
 	}
 	for _, g := range f.Groups {
@@ -88,7 +88,7 @@ type Extent struct {
 
 // ReadLayout reads the footer of a rowset's file of size bytes, whichever release wrote it.
 func ReadLayout(in io.ReaderAt, size int64) (l Layout, _ error) {
-	p, _, err := (&Reader{in: in}).readFooter(size)
+	p, _, err := readFooter(in, size)
 	if err != nil {
 		return l, err
 	}
@@ -109,7 +109,7 @@ func ReadLayout(in io.ReaderAt, size int64) (l Layout, _ error) {
 // Summarize reads the footer of a rowset's file of size bytes, whichever release wrote it. cols
 // are among those that it was written with.
 func Summarize(in io.ReaderAt, size int64, cols []value.Column) (Summary, error) {
-	p, start, err := (&Reader{in: in}).readFooter(size)
+	p, start, err := readFooter(in, size)
 	if err != nil {
 		return Summary{}, err
 	}

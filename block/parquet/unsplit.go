@@ -65,21 +65,17 @@ func unreadable(why string, args ...any) error {
 }
 
 // foreignFooter reads the footer of a file that DuckDB has opened, and returns its offset.
-func foreignFooter(f *os.File) (meta *format.FileMetaData, at int64, err error) {
-	var tail [8]byte
-	end, err := f.Seek(-int64(len(tail)), io.SeekEnd)
-	if err == nil {
-		_, err = io.ReadFull(f, tail[:])
-	}
+func foreignFooter(f *os.File) (*format.FileMetaData, int64, error) {
+	size, err := f.Seek(0, io.SeekEnd)
 	if err != nil {
 		return nil, 0, err
 	}
-	p := make([]byte, min(int64(binary.LittleEndian.Uint32(tail[:])), end))
-	at, meta = end-int64(len(p)), new(format.FileMetaData)
-	if _, err := f.ReadAt(p, at); err != nil {
+	p, at, err := readFooter(f, size)
+	if err != nil {
 		return nil, 0, err
 	}
-	if err := thrift.NewDecoder(boundedLists{compact.NewReaderFromBytes(p), len(p)}).Decode(meta); err != nil {
+	meta := new(format.FileMetaData)
+	if err := decodeStruct(p, meta); err != nil {
 		return nil, 0, unreadable("the footer is unreadable (%v)", err)
 	}
 	return meta, at, nil

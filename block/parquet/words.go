@@ -153,7 +153,7 @@ func (w *Writer) filtersOf(f fulltext.Field, values groupValues, same *part) *fi
 		for _, name := range names {
 			old, from := same.in.filters.place(same.group, name), len(m.stored)
 			m.stored, m.pages = append(m.stored, make([]byte, old.pages*pageBytes)...), append(m.pages, old.pages)
-			w.fail(same.in.read(m.stored[from:], old.at))
+			w.fail(readAt(same.in.file, m.stored[from:], old.at))
 		}
 	case values != nil:
 		c, rows := values(column)

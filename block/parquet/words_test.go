@@ -52,13 +52,13 @@ func checkFilters(t *testing.T, data []byte) {
 	read := 0
 	for i := range rows.Rows() {
 		id := rows.Col(0).Int64(i)
-		for _, skipped := range r.WordFilters().Excluded(r.in, hasWord(fmt.Sprint("w", id))) {
+		for _, skipped := range r.WordFilters().Excluded(r.file, hasWord(fmt.Sprint("w", id))) {
 			if skipped.From <= int64(i) && int64(i) < skipped.To {
 				t.Fatalf("row %d with id %d is skipped", i, id)
 			}
 		}
 		read += rows.Rows()
-		for _, skipped := range r.WordFilters().Excluded(r.in, hasWord(fmt.Sprint("x", id))) {
+		for _, skipped := range r.WordFilters().Excluded(r.file, hasWord(fmt.Sprint("x", id))) {
 			read -= int(skipped.To - skipped.From)
 		}
 	}
@@ -100,7 +100,7 @@ func decided(t *testing.T, r *Reader, phrase string) (sure, possible int) {
 		t.Fatal(err)
 	}
 	for i, g := range r.Groups() {
-		b := d.Bounds(r.WordFilters().Index(r.in, i), g.Rows)
+		b := d.Bounds(r.WordFilters().Index(r.file, i), g.Rows)
 		sure, possible = sure+b.Sure.Count(), possible+b.Possible.Count()
 	}
 	return sure, possible
@@ -118,7 +118,7 @@ func checkLists(t *testing.T, data []byte) {
 	if sure, possible := decided(t, r, "line of interest"); sure != want || possible != want || want == 0 {
 		t.Errorf("%d to %d rows have the phrase, want %d", sure, possible, want)
 	}
-	has, lacks := r.WordFilters().Excluded(r.in, logFields[0].Like("%NullPointer%")), r.WordFilters().Excluded(r.in, logFields[0].Like("%OutOfMemoryError%"))
+	has, lacks := r.WordFilters().Excluded(r.file, logFields[0].Like("%NullPointer%")), r.WordFilters().Excluded(r.file, logFields[0].Like("%OutOfMemoryError%"))
 	if has != nil || !slices.Equal(lacks, []RowRange{{0, int64(rows.Rows())}}) {
 		t.Errorf("a part of a word rules out %v, and an absent one %v", has, lacks)
 	}
@@ -147,7 +147,7 @@ func TestDamageSkipsNoRow(t *testing.T) {
 		damaged[at] ^= data[at] & -data[at] // a filter is hurt by a bit that is lost
 		r, err := Open(bytes.NewReader(damaged), int64(len(damaged)), nil)
 		for id := int64(0); err == nil && id < 6; id++ {
-			for _, skipped := range r.WordFilters().Excluded(r.in, hasWord(fmt.Sprint("w", id))) {
+			for _, skipped := range r.WordFilters().Excluded(r.file, hasWord(fmt.Sprint("w", id))) {
 				if skipped.From <= id && id < skipped.To {
 					t.Fatalf("with damage at byte %d, row %d is skipped", at, id)
 				}
