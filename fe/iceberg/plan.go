@@ -181,13 +181,7 @@ func (p *plan) tasks(s *snapshot, page int) iceberg.ScanTasks {
 	for _, at := range p.files[page*p.pageFiles : min((page+1)*p.pageFiles, len(p.files))] {
 		files = append(files, s.parts[at.part].files[at.file])
 	}
-	var stats []*iceberg.Field
-	for i := range s.Schema.Fields {
-		if f := &s.Schema.Fields[i]; p.stats[f.ID] {
-			stats = append(stats, f)
-		}
-	}
-	return iceberg.NewScanTasks(s.Schema, files, p.filter, stats)
+	return iceberg.NewScanTasks(s.Schema, files, p.filter, p.stats)
 }
 
 // findPlan returns one of the user's plans for the table of the request, with its snapshot. That

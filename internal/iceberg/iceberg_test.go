@@ -88,7 +88,7 @@ func TestGolden(t *testing.T) {
 		case "tasks":
 			filter, err := ParseFilter(s, []byte(d.Input), true)
 			check(t, err)
-			check(t, json.NewEncoder(&out).Encode(NewScanTasks(s, files, filter, []*Field{&s.Fields[3]})))
+			check(t, json.NewEncoder(&out).Encode(NewScanTasks(s, files, filter, map[int32]bool{s.Fields[3].ID: true})))
 		case "filter":
 			out.WriteString(matches(s, files, d.Input, !d.HasArg("any-case")))
 		}

@@ -3,7 +3,6 @@ package iceberg
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 )
 
 // ScanTasks is the object of that name in the REST protocol. Embed it in a reply.
@@ -42,15 +41,15 @@ type restMap[T any] struct {
 	Values []T     `json:"values"`
 }
 
-// NewScanTasks lists files, which were made for s, with the metrics of the fields stats. It leaves
-// out none: see Filter.MayMatch.
+// NewScanTasks lists files, which were made for s, with the metrics of the fields whose ids are in stats.
+// It leaves out none: see Filter.MayMatch.
 //
 // Each task repeats the filter as its residual. The protocol lets a client fall back on its own
 // filter, but some take a task without a residual for one whose rows all match.
-func NewScanTasks(s *Schema, files []DataFile, filter *Filter, stats []*Field) ScanTasks {
+func NewScanTasks(s *Schema, files []DataFile, filter *Filter, stats map[int32]bool) ScanTasks {
 	var wanted []int
 	for i := range s.Fields {
-		if slices.Contains(stats, &s.Fields[i]) {
+		if stats[s.Fields[i].ID] {
 			wanted = append(wanted, i)
 		}
 	}
