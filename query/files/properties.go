@@ -98,14 +98,7 @@ var parquetCodecs = map[string]string{"": "snappy", "snappy": "snappy", "gzip": 
 func ParseTarget(uri, format string, given map[string]string) (*Target, error) {
 	p := &properties{left: maps.Clone(given)}
 	t := &Target{format: format, maxBytes: p.fileSize(), suffix: p.fileName("file_suffix"), success: p.fileName("success_file_name")}
-	switch {
-	case strings.HasPrefix(uri, "file:///"):
-		t.path = p.localPath(strings.TrimPrefix(uri, "file://"))
-	case strings.HasPrefix(strings.ToLower(uri), "s3://"):
-		t.Location = p.bucket(uri)
-	default:
-		p.fail("the path of INTO OUTFILE must start with file:/// or s3://")
-	}
+	t.Location = p.location(uri, "the path of INTO OUTFILE")
 	if p.flag("delete_existing_files") {
 		p.fail("delete_existing_files is not supported: export into a new directory")
 	}
@@ -227,6 +220,18 @@ func (p *properties) fileSize() int64 {
 		p.fail("max_file_size must be between 5MB and 2GB")
 	}
 	return n
+}
+
+// location reads a URI that may name a directory or a bucket.
+func (p *properties) location(uri, what string) Location {
+	switch {
+	case strings.HasPrefix(uri, "file:///"):
+		return Location{path: p.localPath(strings.TrimPrefix(uri, "file://"))}
+	case strings.HasPrefix(strings.ToLower(uri), "s3://"):
+		return p.bucket(uri)
+	}
+	p.fail("%s must start with file:/// or s3://", what)
+	return Location{}
 }
 
 var bucketName = regexp.MustCompile(`^[A-Za-z0-9][\w.-]+[A-Za-z0-9]$`)

@@ -3,7 +3,6 @@ package files
 import (
 	"maps"
 	"path/filepath"
-	"strings"
 
 	"dorisgo/doriserr"
 	"dorisgo/internal/filestore"
@@ -13,17 +12,9 @@ import (
 // are in lower case.
 func ParseRepository(uri string, given map[string]string) (*Location, error) {
 	p := &properties{left: maps.Clone(given)}
-	var l Location
-	switch {
-	case strings.HasPrefix(uri, "file:///"):
-		l.path = p.localPath(strings.TrimPrefix(uri, "file://"))
-		if len(given) > 0 {
-			p.fail("a repository in a directory takes no properties")
-		}
-	case strings.HasPrefix(strings.ToLower(uri), "s3://"):
-		l = p.bucket(uri)
-	default:
-		p.fail("the location of a repository must start with file:/// or s3://")
+	l := p.location(uri, "the location of a repository")
+	if l.S3 == nil && len(given) > 0 {
+		p.fail("a repository in a directory takes no properties")
 	}
 	return &l, p.end("a repository")
 }
