@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"dorisgo/doriserr"
+	"dorisgo/meta"
 )
 
 const (
@@ -109,11 +110,13 @@ func (o *Owner) ReleaseAll() (count int64) {
 	return count
 }
 
-// Holder is the connection that holds a lock, on any frontend.
+// Holder is the connection that holds a lock, on any frontend, after all changes that were acknowledged before the call.
 func (o *Owner) Holder(ctx context.Context, name Name) (connection uint32, held bool, err error) {
-	locks, err := o.table.current(ctx)
-	connection, held = locks.Holder(string(name))
-	return connection, held, err
+	if err := o.table.cfg.CatchUp(ctx); err != nil {
+		return 0, false, err
+	}
+	o.table.cfg.View(func(st *meta.State) { connection, held = st.NamedLocks().Holder(string(name)) })
+	return connection, held, nil
 }
 
 // Check fails if the connection may have lost a lock. It precedes each statement, because a

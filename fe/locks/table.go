@@ -233,12 +233,3 @@ func (t *Table) release(requests ...*request) {
 	case <-time.After(releaseWait):
 	}
 }
-
-// current returns the locks of the cluster, with all changes that were acknowledged before the call.
-func (t *Table) current(ctx context.Context) (locks meta.NamedLocks, err error) {
-	err = t.cfg.CatchUp(ctx)
-	if err == nil {
-		t.cfg.View(func(st *meta.State) { locks = st.NamedLocks() })
-	}
-	return locks, err
-}

@@ -105,9 +105,7 @@ func (m *Maker) CheckNew(num int32) error {
 
 // CheckRaise refuses a replication_num that the present backends cannot give.
 func (m *Maker) CheckRaise(num int32) error {
-	n := 0
-	m.View(func(st *meta.State) { n = len(inService(st)) })
-	return checkReplicas(num, n)
+	return checkReplicas(num, len(meta.Read(m, inService)))
 }
 
 // CheckDecommission refuses to empty backends whose replicas have nowhere to go: it

@@ -1,6 +1,7 @@
 package promql
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -43,10 +44,7 @@ func windowsOf(statement *parser.EvalStmt, selector *parser.VectorSelector, path
 	w := windows{end: statement.Start.UnixMilli(), length: statement.LookbackDelta.Milliseconds(), step: statement.Interval.Milliseconds()}
 	for _, parent := range slices.Backward(path) {
 		if sub, ok := parent.(*parser.SubqueryExpr); ok { // its steps are multiples of its resolution, whatever its offset
-			w.end, w.step = 0, sub.Step.Milliseconds()
-			if sub.Step == 0 {
-				w.step = subqueryStep.Milliseconds()
-			}
+			w.end, w.step = 0, cmp.Or(sub.Step, subqueryStep).Milliseconds()
 			break
 		}
 	}

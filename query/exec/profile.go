@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"dorisgo/block"
-	"dorisgo/block/parquet"
 	"dorisgo/query/duck"
 	"dorisgo/rpc/bepb"
 	"dorisgo/storage"
@@ -60,20 +59,6 @@ func (p *profile) receiving(r *bepb.QueryRequest, remote bool, take sender) send
 
 // counts reports whether the reads are counted, for a profile or a bill.
 func (f *fragment) counts() bool { return f.request.Profile || !f.request.Background }
-
-// trace has the profile count what the engine reads of a rowset's file.
-func (f *fragment) trace(ctx context.Context, rs tablescan.Rowset, file *duck.File) error {
-	if !f.counts() {
-		return nil
-	}
-	layout, err := f.Cache.Layout(ctx, rs)
-	if err != nil {
-		return f.blame(f.pins, err)
-	}
-	f.profile.own.EngineFiles++
-	file.Trace(layout.Extents, func(e parquet.Extent) { f.profile.counters.NoteExtent(rs, e) })
-	return nil
-}
 
 // countWhole counts the rowsets that are read without the statement's scan, and without the engine.
 func (f *fragment) countWhole(ctx context.Context, in *duck.TableInput, s *storage.Snapshot, rowsets ...*tablet.Rowset) error {

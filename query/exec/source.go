@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dorisgo/block"
+	"dorisgo/block/parquet"
 	"dorisgo/query/duck"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
@@ -142,11 +143,19 @@ func (f *fragment) addFile(ctx context.Context, in *duck.TableInput, rs tablesca
 	return nil
 }
 
-// engineFile describes a rowset's file to the engine.
+// engineFile describes a rowset's file to the engine, and has the profile count what that reads of it.
 func (f *fragment) engineFile(ctx context.Context, rs tablescan.Rowset, c rowfile.File) (duck.File, error) {
 	file := duck.File{Path: c.Path, Source: c.Source, Rows: c.Rows, RowBytes: c.RowBytes, Without: c.Without}
-	err := f.trace(ctx, rs, &file)
-	return file, err
+	if !f.counts() {
+		return file, nil
+	}
+	layout, err := f.Cache.Layout(ctx, rs)
+	if err != nil {
+		return file, f.blame(f.pins, err)
+	}
+	f.profile.own.EngineFiles++
+	file.Trace(layout.Extents, func(e parquet.Extent) { f.profile.counters.NoteExtent(rs, e) })
+	return file, nil
 }
 
 func (f *fragment) addUnfolded(ctx context.Context, in *duck.TableInput, scan *tablescan.Scan) error {

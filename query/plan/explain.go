@@ -52,9 +52,6 @@ type fragment struct {
 	backends []int64
 }
 
-// String is the plan as EXPLAIN shows it.
-func (p *Plan) String() string { return strings.Join(p.Explain(nil), "\n") }
-
 // Explain describes each fragment: where it runs, its statement, where its relations come
 // from and, if there are profiles, what it did on each backend.
 func (p *Plan) Explain(profiles []*bepb.FragmentProfile) (lines []string) {

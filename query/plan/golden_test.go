@@ -140,3 +140,6 @@ func filtersOf(t *testing.T, r *room, q *Query) string {
 	}
 	return cmp.Or(strings.Join(found, "; "), "none")
 }
+
+// String is the plan as EXPLAIN shows it.
+func (p *Plan) String() string { return strings.Join(p.Explain(nil), "\n") }

@@ -188,8 +188,7 @@ func (q *Query) Holders(st *meta.State, t *meta.Table, part *meta.Partition, tb 
 	if len(on) > 0 {
 		return q.Suspects.Least(on), nil
 	}
-	r := reader{Query: q, st: st}
-	return nil, doriserr.New(doriserr.NoBackend, "tablet %d of table %s has no replica that can be read: %s", tb.ID, t.Name, r.describe(part, tb, version))
+	return nil, doriserr.New(doriserr.NoBackend, "tablet %d of table %s has no replica that can be read: %s", tb.ID, t.Name, q.describe(st, part, tb, version))
 }
 
 // coordinator is the backend that can read most of the tablets, any live one
@@ -245,25 +244,25 @@ func (r *reader) choose(on []int64) int64 {
 }
 
 // describe says for each replica of a tablet why it cannot be read.
-func (r *reader) describe(part *meta.Partition, t *meta.Tablet, version int64) string {
+func (q *Query) describe(st *meta.State, part *meta.Partition, t *meta.Tablet, version int64) string {
 	var out []string
 	for _, rep := range t.Replicas {
-		b := r.st.Backend(rep.BackendID)
+		b := st.Backend(rep.BackendID)
 		switch {
 		case b == nil:
 			out = append(out, fmt.Sprintf("backend %d is unknown", rep.BackendID))
 		case !b.Alive:
 			out = append(out, fmt.Sprintf("backend %d (%s) is not alive", b.ID, b.Host))
-		case r.Avoid.hasReplica(t.ID, b.ID):
+		case q.Avoid.hasReplica(t.ID, b.ID):
 			out = append(out, fmt.Sprintf("backend %d (%s) failed", b.ID, b.Host))
 		case rep.Cloning && !slices.ContainsFunc(t.Replicas, func(o meta.Replica) bool { return !o.Cloning }):
 			out = append(out, fmt.Sprintf("the replica on backend %d (%s) is damaged or lost, and there is none to copy it from", b.ID, b.Host))
-		case len(t.Replicas) == 1 && r.st.FirstMissing(part.ID, t.ID, b.ID) > 0:
-			out = append(out, fmt.Sprintf("the only replica is damaged or lost: backend %d (%s) lacks versions after %d of %d", b.ID, b.Host, r.st.GapFree(part.ID, t.ID, b.ID), version))
+		case len(t.Replicas) == 1 && st.FirstMissing(part.ID, t.ID, b.ID) > 0:
+			out = append(out, fmt.Sprintf("the only replica is damaged or lost: backend %d (%s) lacks versions after %d of %d", b.ID, b.Host, st.GapFree(part.ID, t.ID, b.ID), version))
 		case rep.Cloning:
 			out = append(out, fmt.Sprintf("backend %d (%s) is still cloning it", b.ID, b.Host))
 		default:
-			out = append(out, fmt.Sprintf("backend %d (%s) lacks versions after %d of %d", b.ID, b.Host, r.st.GapFree(part.ID, t.ID, b.ID), version))
+			out = append(out, fmt.Sprintf("backend %d (%s) lacks versions after %d of %d", b.ID, b.Host, st.GapFree(part.ID, t.ID, b.ID), version))
 		}
 	}
 	return strings.Join(out, ", ")
