@@ -6,13 +6,11 @@ import (
 	"errors"
 	"io"
 	"math"
-	"mime"
 	"net/http"
 	"strconv"
-	"strings"
-	"sync"
 	"time"
 
+	"github.com/klauspost/compress/gzhttp"
 	"github.com/klauspost/compress/gzip"
 	"github.com/prometheus/prometheus/model/labels"
 	engine "github.com/prometheus/prometheus/promql"
@@ -54,98 +52,64 @@ func classify(err error) (status int, errorType string) {
 	return http.StatusUnprocessableEntity, "execution"
 }
 
-func begin(w http.ResponseWriter, r *http.Request, status int) *encoder {
+// minZipBytes is about what fits into one packet anyway.
+const minZipBytes = 1400
+
+var zipped, _ = gzhttp.NewWrapper(gzhttp.MinSize(minZipBytes), gzhttp.CompressionLevel(gzip.BestSpeed), gzhttp.EnableZstd(false)) // the options are valid
+
+// send answers with what encode makes, in gzip if the client accepts that.
+func send(w http.ResponseWriter, r *http.Request, status int, encode func(*encoder)) {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(transferTime)) // fails without a connection
 	w.Header().Set("Content-Type", "application/json")
-	w.Header().Add("Vary", "Accept-Encoding")
 	if status == http.StatusUnauthorized {
 		w.Header().Set("WWW-Authenticate", `Basic realm="dorisgo"`)
 	}
-	return &encoder{w: w, status: status, mayZip: acceptsGzip(r)}
-}
-
-func acceptsGzip(r *http.Request) bool {
-	for coding := range strings.SplitSeq(strings.Join(r.Header.Values("Accept-Encoding"), ","), ",") {
-		name, parameters, _ := mime.ParseMediaType(coding)
-		if name == "gzip" {
-			weight, err := strconv.ParseFloat(parameters["q"], 64)
-			return err != nil || weight > 0
-		}
-	}
-	return false
+	zipped(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(status)
+		e := &encoder{w: w}
+		encode(e)
+		e.flush()
+	})).ServeHTTP(w, r)
 }
 
 func sendError(w http.ResponseWriter, r *http.Request, err error) {
 	status, errorType := classify(err)
-	e := begin(w, r, status)
-	e.json("", map[string]string{"status": "error", "errorType": errorType, "error": err.Error()})
-	e.end()
+	body := map[string]string{"status": "error", "errorType": errorType, "error": err.Error()}
+	send(w, r, status, func(e *encoder) { e.json("", body) })
 }
 
 func sendData(w http.ResponseWriter, r *http.Request, data any, warnings, infos []string) {
-	e := begin(w, r, http.StatusOK)
-	e.text(`{"status":"success","data":`)
-	switch v := data.(type) {
-	case parser.Value:
-		e.result(v)
-	case []labels.Labels:
-		array(e, v, e.labels)
-	default:
-		e.json("", v)
-	}
-	if len(warnings) > 0 {
-		e.json(`,"warnings":`, warnings)
-	}
-	if len(infos) > 0 {
-		e.json(`,"infos":`, infos)
-	}
-	e.text("}")
-	e.end()
+	send(w, r, http.StatusOK, func(e *encoder) {
+		e.text(`{"status":"success","data":`)
+		switch v := data.(type) {
+		case parser.Value:
+			e.result(v)
+		case []labels.Labels:
+			array(e, v, e.labels)
+		default:
+			e.json("", v)
+		}
+		if len(warnings) > 0 {
+			e.json(`,"warnings":`, warnings)
+		}
+		if len(infos) > 0 {
+			e.json(`,"infos":`, infos)
+		}
+		e.text("}")
+	})
 }
 
 // encoder sends JSON in pieces. Package json would hold a whole result, and take longer than its query.
 type encoder struct {
-	w      http.ResponseWriter
-	status int
-	mayZip bool
-	// body is nil until the first piece is sent. It is w, or a gzip.Writer.
-	body io.Writer
-	b    []byte
+	w io.Writer
+	b []byte
 }
 
-const (
-	pieceBytes = 32 << 10
-	// minZipBytes is about what fits into one packet anyway.
-	minZipBytes = 1400
-)
-
-var zippers = sync.Pool{New: func() any {
-	zip, _ := gzip.NewWriterLevel(nil, gzip.BestSpeed) // the level is valid
-	return zip
-}}
+const pieceBytes = 32 << 10
 
 func (e *encoder) flush() {
-	if e.body == nil {
-		e.body = e.w
-		if e.mayZip && len(e.b) >= minZipBytes {
-			zip := zippers.Get().(*gzip.Writer)
-			zip.Reset(e.w)
-			e.body = zip
-			e.w.Header().Set("Content-Encoding", "gzip")
-		}
-		e.w.WriteHeader(e.status)
-	}
-	_, _ = e.body.Write(e.b) // a client that is gone needs no answer
+	_, _ = e.w.Write(e.b) // a client that is gone needs no answer
 	e.b = e.b[:0]
-}
-
-func (e *encoder) end() {
-	e.flush()
-	if zip, ok := e.body.(*gzip.Writer); ok {
-		_ = zip.Close()
-		zip.Reset(nil)
-		zippers.Put(zip)
-	}
 }
 
 func (e *encoder) text(s string) { e.b = append(e.b, s...) }
