@@ -369,7 +369,7 @@ func (n *Node) wire(members *member.Members) {
 		SenderNotices: n.fitness.SenderNotices,
 	}
 	n.dispatch = &dispatch.Dispatcher{
-		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Pins: n.Backends, Router: &n.router, IDs: ids, Zone: cfg.Site.GetZone(), Logger: n.log,
+		Catalog: n.catalog, Cluster: n.facts, Backends: n.Backends, Router: &n.router, IDs: ids, Zone: cfg.Site.GetZone(), Logger: n.log,
 		Leader: func() peer.Caller { return n.changer.toLeader() }, Self: cfg.Pool.Self(), Unfit: n.fitness.Outdone,
 	}
 	n.cooler = &cooling.Cooler{

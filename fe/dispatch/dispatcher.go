@@ -28,6 +28,8 @@ type Backends interface {
 	Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupRequest) (*bepb.LookupReply, error)
 	Seal(ctx context.Context, be *meta.Backend, r *bepb.SealRequest) error
 	Flush(ctx context.Context, be *meta.Backend, r *bepb.FlushRequest) (empty []string, err error)
+	PinFiles(ctx context.Context, be *meta.Backend, r *bepb.PinFilesRequest) (bepb.Backend_PinFilesClient, error)
+	RenewFiles(ctx context.Context, be *meta.Backend, r *bepb.RenewFilesRequest) (*bepb.RenewFilesReply, error)
 }
 
 // Dispatcher is safe for concurrent use, once its exported fields are set.
@@ -35,7 +37,6 @@ type Dispatcher struct {
 	Catalog  *access.Catalog
 	Cluster  *cluster.Facts
 	Backends Backends
-	Pins     Pins
 	Router   *router.Router
 	IDs      *autoid.Filler
 	// Zone is this frontend's.

@@ -18,12 +18,6 @@ import (
 	"dorisgo/rpc/schema"
 )
 
-// Pins has BEs keep files for outside readers.
-type Pins interface {
-	PinFiles(ctx context.Context, be *meta.Backend, r *bepb.PinFilesRequest) (bepb.Backend_PinFilesClient, error)
-	RenewFiles(ctx context.Context, be *meta.Backend, r *bepb.RenewFilesRequest) (*bepb.RenewFilesReply, error)
-}
-
 const (
 	// pinTime bounds a call of PinFiles.
 	pinTime = 2 * time.Minute
@@ -202,7 +196,7 @@ func (d *Dispatcher) pin(ctx context.Context, c *pinCall) error {
 	defer cancel()
 	silence := time.AfterFunc(wait, cancel)
 	defer silence.Stop()
-	stream, err := d.Pins.PinFiles(ctx, c.be, c.request)
+	stream, err := d.Backends.PinFiles(ctx, c.be, c.request)
 	for err == nil {
 		var reply *bepb.PinFilesReply
 		if reply, err = stream.Recv(); err == nil {
@@ -299,7 +293,7 @@ func (d *Dispatcher) RenewFiles(ctx context.Context, user string, tableID int64,
 	// The replicas may have moved since, so all backends are asked.
 	for _, be := range d.Catalog.LiveBackends() {
 		calls.Go(func() {
-			reply, err := d.Pins.RenewFiles(ctx, be, request)
+			reply, err := d.Backends.RenewFiles(ctx, be, request)
 			mu.Lock()
 			defer mu.Unlock()
 			if err == nil && reply.KeepMs != nil {

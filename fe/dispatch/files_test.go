@@ -48,7 +48,6 @@ func newPinWorld(t *testing.T) *pinWorld {
 		Columns: []meta.Column{{Name: "k", Type: value.Type{Kind: value.Int}, Key: true}}, Partitions: []*meta.Partition{p},
 	}})
 	w.files, w.server = w.table("f"), newDispatcher(w)
-	w.server.Pins = w
 	w.write(true)
 	return w
 }

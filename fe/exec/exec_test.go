@@ -44,6 +44,9 @@ import (
 // world is an FE without raft and without BEs: commands are applied at once,
 // and loads are answered by a function.
 type world struct {
+	// Backends is nil: no test here pins files.
+	dispatch.Backends
+
 	mu    sync.Mutex
 	state *meta.State
 	index uint64
