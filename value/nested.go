@@ -83,11 +83,9 @@ type converter struct {
 	shortYear []byte
 }
 
-func (c *converter) value(s *Shape, text []byte) error {
-	var err error
-	e := Entries{}
-	switch k := s.typ.Kind; {
-	case !s.typ.IsNested():
+func (c *converter) value(s *Shape, text []byte) (err error) {
+	k := s.typ.Kind
+	if !s.typ.IsNested() {
 		if !c.Lossy {
 			err = CheckLoss(text, k)
 		}
@@ -95,16 +93,16 @@ func (c *converter) value(s *Shape, text []byte) error {
 			c.shortYear = bytes.Clone(text)
 		}
 		return cmp.Or(err, c.scalar(s.typ, text))
+	}
+	e := NewEntries(k, text)
+	switch {
 	case len(s.members) == 0:
 		e.bad = true
 	case k == Array:
-		e = NewEntries(k, text)
 		err = c.array(s, &e)
 	case k == Map:
-		e = NewEntries(k, text)
 		err = c.pairs(s, &e)
 	default:
-		e = NewEntries(k, text)
 		err = c.record(s, &e)
 	}
 	switch {
