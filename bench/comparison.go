@@ -99,7 +99,7 @@ var release = regexp.MustCompile(`^v?[\d.]+`)
 func (r *Result) Release() string { return release.FindString(r.Version) }
 
 // WriteText writes the medians as a table in Markdown, and what a reader has to know of the peers.
-func (c *Comparison) WriteText(w io.Writer) error {
+func (c *Comparison) WriteText(w io.Writer) {
 	var b strings.Builder
 	row := func(cells ...string) { fmt.Fprintf(&b, "| %s |\n", strings.Join(cells, " | ")) }
 	head := slices.Concat([]string{"case", "server", "rows/s", "dorisgo's rate", "p99 ms"}, costHead("row"), []string{"syncs", "check", "p50 ms"}, lagHead("rows"))
@@ -131,10 +131,8 @@ func (c *Comparison) WriteText(w io.Writer) error {
 	for _, skipped := range c.Skipped {
 		fmt.Fprintf(&b, "- Skipped: %s.\n", skipped)
 	}
-	text := strings.TrimRight(b.String(), "\n") + "\n"
+	fmt.Fprintln(w, strings.TrimRight(b.String(), "\n"))
 	for _, r := range c.Results {
-		text += r.soakTable()
+		fmt.Fprint(w, r.soakTable())
 	}
-	_, err := io.WriteString(w, text)
-	return err
 }

@@ -66,6 +66,6 @@ func TestComparison(t *testing.T) {
 		}
 	}
 	var text bytes.Buffer
-	wantError(t, c.WriteText(&text), "")
+	c.WriteText(&text)
 	golden(t, "comparison.md", text.Bytes())
 }

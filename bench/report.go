@@ -64,7 +64,7 @@ func (rep *Report) Err() (err error) {
 }
 
 // WriteText writes the medians as a table, and what they cost the servers as another.
-func (rep *Report) WriteText(w io.Writer) error {
+func (rep *Report) WriteText(w io.Writer) {
 	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
 	fmt.Fprintf(t, "%s\n\ntest\tvariant\tserver\t%s/s\tper core\tMB/s\tp50 ms\tp99 ms\tcores: server, client, others\tcheck\n", rep.Title, rep.Unit)
 	for _, r := range rep.Medians() {
@@ -89,7 +89,7 @@ func (rep *Report) WriteText(w io.Writer) error {
 			fmt.Fprintln(t, strings.Join(append([]string{r.Test, r.Variant, r.Server}, r.lags()...), "\t"))
 		}
 	}
-	return t.Flush()
+	t.Flush()
 }
 
 // lagHead names the cells of lags.

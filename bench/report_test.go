@@ -2,7 +2,6 @@ package bench
 
 import (
 	"bytes"
-	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -21,7 +20,8 @@ func TestReport(t *testing.T) {
 	}
 	var text bytes.Buffer
 	dir := t.TempDir()
-	wantError(t, errors.Join(rep.WriteText(&text), rep.Save(dir)), "")
+	rep.WriteText(&text)
+	wantError(t, rep.Save(dir), "")
 	golden(t, "result.txt", text.Bytes())
 	b, err := os.ReadFile(filepath.Join(dir, "result.csv"))
 	wantError(t, err, "")

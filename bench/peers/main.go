@@ -117,7 +117,8 @@ func compare(ctx context.Context, tables []table, todo []cell, out, log io.Write
 	for _, t := range tables {
 		fmt.Fprint(out, t.markdown(results))
 	}
-	return report, errors.Join(failures, ctx.Err(), report.WriteText(log))
+	report.WriteText(log)
+	return report, errors.Join(failures, ctx.Err())
 }
 
 func options(s *server, log io.Writer) bench.Options {

@@ -71,9 +71,9 @@ func (s *Status) HideRows() {
 	}
 }
 
-func writeRoutineLoads(w io.Writer, jobs []RoutineLoad) error {
+func writeRoutineLoads(w io.Writer, jobs []RoutineLoad) {
 	if len(jobs) == 0 {
-		return nil
+		return
 	}
 	fmt.Fprintln(w, "ROUTINE LOADS")
 	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
@@ -84,5 +84,5 @@ func writeRoutineLoads(w io.Writer, jobs []RoutineLoad) error {
 		}
 		fmt.Fprintf(t, "  %s.%s\t%s\t%s into %s\t%s\n", j.DB, j.Name, j.State, j.Topic, j.Table, lag)
 	}
-	return t.Flush()
+	t.Flush()
 }

@@ -30,8 +30,9 @@ func TestAJobsLagIsThatOfAllPartitions(t *testing.T) {
 			t.Fatal(err)
 		}
 		var out strings.Builder
-		if err := (&Status{RoutineLoads: jobs}).WriteText(&out); err != nil || !strings.Contains(out.String(), "d.j  RUNNING  events into t  "+want) {
-			t.Errorf("%s: %v\n%s", lag, err, &out)
+		(&Status{RoutineLoads: jobs}).WriteText(&out)
+		if !strings.Contains(out.String(), "d.j  RUNNING  events into t  "+want) {
+			t.Errorf("%s:\n%s", lag, &out)
 		}
 	}
 }
@@ -39,8 +40,9 @@ func TestAJobsLagIsThatOfAllPartitions(t *testing.T) {
 // A paused job's reason quotes a message, which anybody may have sent.
 func TestAProblemIsOneLineOfText(t *testing.T) {
 	var out strings.Builder
-	if err := (&Status{Problems: []Problem{{"a\x1b[2J\nb", "c"}}}).writeProblems(&out); err != nil || out.String() != "PROBLEMS\n  a [2J b\n    c\n" {
-		t.Errorf("%q, %v", &out, err)
+	writeProblems(&out, []Problem{{"a\x1b[2J\nb", "c"}})
+	if out.String() != "PROBLEMS\n  a [2J b\n    c\n" {
+		t.Errorf("%q", &out)
 	}
 }
 

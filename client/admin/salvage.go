@@ -61,38 +61,35 @@ func SalvageTablet(ctx context.Context, c Runner, id int64, accept bool) (*Salva
 }
 
 // WriteText writes it for people.
-func (s *Salvage) WriteText(w io.Writer) error {
-	var b strings.Builder
+func (s *Salvage) WriteText(w io.Writer) {
 	for _, repair := range s.Repairs {
-		fmt.Fprintf(&b, "Repaired: %s.\n", repair)
+		fmt.Fprintf(w, "Repaired: %s.\n", repair)
 	}
 	for _, l := range s.Lost {
 		if l.Missing {
-			fmt.Fprintf(&b, "the rows of versions %d to %d are missing on backend %d, if the tablet got any\n", l.FirstVersion, l.LastVersion, l.Backend)
+			fmt.Fprintf(w, "the rows of versions %d to %d are missing on backend %d, if the tablet got any\n", l.FirstVersion, l.LastVersion, l.Backend)
 		} else {
-			fmt.Fprintf(&b, "%d rows of versions %d to %d are damaged on backend %d\n", l.Rows, l.FirstVersion, l.LastVersion, l.Backend)
+			fmt.Fprintf(w, "%d rows of versions %d to %d are damaged on backend %d\n", l.Rows, l.FirstVersion, l.LastVersion, l.Backend)
 		}
 		if l.Path != "" {
-			fmt.Fprintf(&b, "  file      %s\n", l.Path)
+			fmt.Fprintf(w, "  file      %s\n", l.Path)
 		}
 		if l.FirstKey != "" {
-			fmt.Fprintf(&b, "  keys      from (%s) to (%s)\n", strings.ReplaceAll(l.FirstKey, "\t", ", "), strings.ReplaceAll(l.LastKey, "\t", ", "))
+			fmt.Fprintf(w, "  keys      from (%s) to (%s)\n", strings.ReplaceAll(l.FirstKey, "\t", ", "), strings.ReplaceAll(l.LastKey, "\t", ", "))
 		}
 		if l.KeysPath != "" {
-			fmt.Fprintf(&b, "  each key  %s\n", l.KeysPath)
+			fmt.Fprintf(w, "  each key  %s\n", l.KeysPath)
 		}
-		fmt.Fprintf(&b, "  effect    %s\n", l.Effect)
+		fmt.Fprintf(w, "  effect    %s\n", l.Effect)
 	}
 	switch {
 	case len(s.Lost) == 0:
-		fmt.Fprintf(&b, "Tablet %d has a sound replica: there is nothing to give up.\n", s.Tablet)
+		fmt.Fprintf(w, "Tablet %d has a sound replica: there is nothing to give up.\n", s.Tablet)
 	case s.GivenUp:
-		fmt.Fprintf(&b, "These rows were given up. Tablet %d is in service with all others.\n", s.Tablet)
+		fmt.Fprintf(w, "These rows were given up. Tablet %d is in service with all others.\n", s.Tablet)
 	case slices.ContainsFunc(s.Lost, func(l LostFile) bool { return l.Missing }):
-		b.WriteString("Nothing was given up. Restore the table from a backup, or repeat with --accept-loss.\n")
+		fmt.Fprintln(w, "Nothing was given up. Restore the table from a backup, or repeat with --accept-loss.")
 	default:
-		b.WriteString("Nothing was given up. Put copies of the files back and run this again, or repeat with --accept-loss.\n")
+		fmt.Fprintln(w, "Nothing was given up. Put copies of the files back and run this again, or repeat with --accept-loss.")
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }

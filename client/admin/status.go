@@ -231,7 +231,7 @@ func (p Problem) isSlowBackend() bool {
 }
 
 // WriteText writes the status on one screen: what works, nodes, tablets, and what needs attention.
-func (s *Status) WriteText(w io.Writer) error {
+func (s *Status) WriteText(w io.Writer) {
 	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
 	fmt.Fprintf(w, "%s\nFRONTENDS\n", s.Availability.Summary)
 	for _, f := range s.Frontends {
@@ -241,9 +241,7 @@ func (s *Status) WriteText(w io.Writer) error {
 		}
 		fmt.Fprintf(t, "  %s\t%s\t%s\t%s%s\n", f.Address, up(f.Alive), role, f.Version, siteCells(f.Zone, f.Machine))
 	}
-	if err := t.Flush(); err != nil {
-		return err
-	}
+	t.Flush()
 	fmt.Fprintln(w, "BACKENDS")
 	for _, b := range s.Backends {
 		disk := "disks not known"
@@ -260,20 +258,16 @@ func (s *Status) WriteText(w io.Writer) error {
 	for _, b := range s.Backends {
 		fmt.Fprintf(t, "  %s\t%s\n", b.Address, cmp.Or(b.contents(), "not known"))
 	}
-	if err := t.Flush(); err != nil {
-		return err
-	}
+	t.Flush()
 	s.writeTablets(w)
 	s.writeLag(w)
-	if err := writeRoutineLoads(w, s.RoutineLoads); err != nil {
-		return err
-	}
+	writeRoutineLoads(w, s.RoutineLoads)
 	s.writeNotices(w)
 	if s.Healthy && len(s.Problems) == 0 {
-		_, err := fmt.Fprintln(w, "All is well.")
-		return err
+		fmt.Fprintln(w, "All is well.")
+		return
 	}
-	return s.writeProblems(w)
+	writeProblems(w, s.Problems)
 }
 
 func (s *Status) writeTablets(w io.Writer) {
@@ -315,15 +309,12 @@ func (s *Status) writeNotices(w io.Writer) {
 	}
 }
 
-func (s *Status) writeProblems(w io.Writer) error {
-	var b strings.Builder
-	b.WriteString("PROBLEMS\n")
-	for _, p := range s.Problems {
+func writeProblems(w io.Writer, problems []Problem) {
+	fmt.Fprintln(w, "PROBLEMS")
+	for _, p := range problems {
 		// A problem may quote a bad row.
-		fmt.Fprintf(&b, "  %s\n    %s\n", strings.Join(strings.FieldsFunc(p.What, unicode.IsControl), " "), p.Cure)
+		fmt.Fprintf(w, "  %s\n    %s\n", strings.Join(strings.FieldsFunc(p.What, unicode.IsControl), " "), p.Cure)
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }
 
 // siteCells ends a node's line with what is known of its zone and machine.
@@ -351,10 +342,10 @@ type Verdict struct {
 }
 
 // WriteText writes a line for each problem.
-func (v *Verdict) WriteText(w io.Writer) error {
+func (v *Verdict) WriteText(w io.Writer) {
 	if v.Healthy {
-		_, err := fmt.Fprintln(w, "healthy")
-		return err
+		fmt.Fprintln(w, "healthy")
+		return
 	}
-	return (&Status{Problems: v.Problems}).writeProblems(w)
+	writeProblems(w, v.Problems)
 }

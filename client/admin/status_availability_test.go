@@ -43,10 +43,10 @@ func TestAvailability(t *testing.T) {
 			t.Errorf("%s: %+v", tt.name, a)
 		}
 		var out strings.Builder
-		err := s.WriteText(&out)
+		s.WriteText(&out)
 		first, rest, _ := strings.Cut(out.String(), "\n")
-		if err != nil || !strings.Contains(first, tt.summary) || !strings.Contains(rest, tt.counts) {
-			t.Errorf("%s: %v\n%s", tt.name, err, &out)
+		if !strings.Contains(first, tt.summary) || !strings.Contains(rest, tt.counts) {
+			t.Errorf("%s:\n%s", tt.name, &out)
 		}
 	}
 }

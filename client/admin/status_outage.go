@@ -75,7 +75,7 @@ func addressesDown(nodes []client.Node) (down []string) {
 }
 
 // WriteText writes the verdict, the nodes, and what to do.
-func (o *Outage) WriteText(w io.Writer) error {
+func (o *Outage) WriteText(w io.Writer) {
 	fmt.Fprintln(w, o.Availability.Summary)
 	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
 	list := func(title string, nodes []client.Node) {
@@ -90,5 +90,6 @@ func (o *Outage) WriteText(w io.Writer) error {
 		list("FRONTENDS", o.Frontends)
 		list("BACKENDS", o.Backends)
 	}
-	return errors.Join(t.Flush(), (&Status{Problems: o.Problems}).writeProblems(w))
+	t.Flush()
+	writeProblems(w, o.Problems)
 }

@@ -33,10 +33,10 @@ func TestOutage(t *testing.T) {
 		}
 		o := OutageOf(fmt.Errorf("%w. More", none))
 		var out strings.Builder
-		err := o.WriteText(&out)
+		o.WriteText(&out)
 		first, rest, _ := strings.Cut(out.String(), "\n")
-		if err != nil || !strings.Contains(first, tt.verdict) || !strings.Contains(rest, tt.rest) || !slices.Equal(o.Unreachable, tt.unreachable) {
-			t.Errorf("%s: %v, %q\n%s", tt.name, err, o.Unreachable, &out)
+		if !strings.Contains(first, tt.verdict) || !strings.Contains(rest, tt.rest) || !slices.Equal(o.Unreachable, tt.unreachable) {
+			t.Errorf("%s: %q\n%s", tt.name, o.Unreachable, &out)
 		}
 	}
 }

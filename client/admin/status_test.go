@@ -55,8 +55,9 @@ func TestJudge(t *testing.T) {
 			t.Errorf("%s: %+v", tt.name, s.Problems[0])
 		}
 		var out strings.Builder
-		if err := s.WriteText(&out); err != nil || !strings.Contains(out.String(), what) || s.Healthy != strings.Contains(out.String(), "All is well") {
-			t.Errorf("%s: %v\n%s", tt.name, err, out.String())
+		s.WriteText(&out)
+		if !strings.Contains(out.String(), what) || s.Healthy != strings.Contains(out.String(), "All is well") {
+			t.Errorf("%s:\n%s", tt.name, out.String())
 		}
 	}
 }
@@ -66,8 +67,9 @@ func TestAnIntendedProblemLeavesTheClusterHealthy(t *testing.T) {
 	off := row{"Problem": "retention is off", "Intended": "true"}
 	s.judge(nil, off)
 	var out strings.Builder
-	if err := s.WriteText(&out); err != nil || !s.Healthy || !strings.Contains(out.String(), "retention is off") {
-		t.Errorf("healthy %v, %v\n%s", s.Healthy, err, out.String())
+	s.WriteText(&out)
+	if !s.Healthy || !strings.Contains(out.String(), "retention is off") {
+		t.Errorf("healthy %v\n%s", s.Healthy, out.String())
 	}
 	s.judge(nil, off, row{"Problem": "a disk is full", "Intended": "false"})
 	if s.Healthy {
@@ -86,8 +88,9 @@ func TestACutLinkIsNoReasonToDropAFrontend(t *testing.T) {
 func TestSitesInTheStatus(t *testing.T) {
 	var out strings.Builder
 	s := &Status{Frontends: []Frontend{{Version: "v", Zone: "a"}}, Backends: []Backend{{Zone: "b", Machine: "m"}}}
-	if err := s.WriteText(&out); err != nil || !strings.Contains(out.String(), "v  zone a\n") || !strings.Contains(out.String(), "replicas  zone b  machine m\n") {
-		t.Errorf("%v:\n%s", err, &out)
+	s.WriteText(&out)
+	if !strings.Contains(out.String(), "v  zone a\n") || !strings.Contains(out.String(), "replicas  zone b  machine m\n") {
+		t.Error(&out)
 	}
 }
 
@@ -99,8 +102,9 @@ func TestWhatFillsADisk(t *testing.T) {
 		"not known":   {},
 	} {
 		var out strings.Builder
-		if err := (&Status{Backends: []Backend{b}}).WriteText(&out); err != nil || !strings.Contains(out.String(), want+"\nTABLETS") {
-			t.Errorf("%v, want %q in\n%s", err, want, &out)
+		(&Status{Backends: []Backend{b}}).WriteText(&out)
+		if !strings.Contains(out.String(), want+"\nTABLETS") {
+			t.Errorf("want %q in\n%s", want, &out)
 		}
 	}
 }

@@ -465,9 +465,7 @@ func TestReportTexts(t *testing.T) {
 	o.Workers = 1
 	r := mustRun(t, mustExpand(t, nil, path), o)
 	var text strings.Builder
-	if err := r.WriteText(&text); err != nil {
-		t.Fatal(err)
-	}
+	r.WriteText(&text)
 	js, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
 		t.Fatal(err)

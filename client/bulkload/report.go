@@ -205,42 +205,39 @@ func (r *Report) finish(took time.Duration, interrupted bool) {
 }
 
 // WriteText writes the report for people.
-func (r *Report) WriteText(w io.Writer) error {
-	var b strings.Builder
+func (r *Report) WriteText(w io.Writer) {
 	state := r.Status
 	if r.Interrupted {
 		state += ", interrupted"
 	}
 	seconds := float64(r.LoadTimeMs) / 1000
-	fmt.Fprintf(&b, "%s: %d rows loaded, %d filtered, %d unselected in %.1f s (%.0f rows/s, %.1f MB/s)\n", state,
+	fmt.Fprintf(w, "%s: %d rows loaded, %d filtered, %d unselected in %.1f s (%.0f rows/s, %.1f MB/s)\n", state,
 		r.LoadedRows, r.FilteredRows, r.UnselectedRows, seconds, rate(float64(r.LoadedRows), seconds), rate(float64(r.LoadBytes)/1e6, seconds))
-	fmt.Fprintf(&b, "chunks: %d loaded (%d bytes), %d already loaded before (%d bytes), %d failed, %d of unknown outcome, %d not tried\n",
+	fmt.Fprintf(w, "chunks: %d loaded (%d bytes), %d already loaded before (%d bytes), %d failed, %d of unknown outcome, %d not tried\n",
 		r.Chunks.Loaded, r.LoadBytes, r.Chunks.AlreadyLoaded, r.AlreadyLoadedBytes, r.Chunks.Failed, r.Chunks.Unknown, r.Chunks.NotTried)
 	for _, x := range r.Found {
-		fmt.Fprintf(&b, "found: %s\n", x)
+		fmt.Fprintf(w, "found: %s\n", x)
 	}
 	if r.UnconvertedValues > 0 {
-		fmt.Fprintf(&b, "warning: %d values could not be converted and are NULL\n", r.UnconvertedValues)
+		fmt.Fprintf(w, "warning: %d values could not be converted and are NULL\n", r.UnconvertedValues)
 	}
 	for _, x := range r.Warnings {
-		fmt.Fprintf(&b, "warning: %s\n", x)
+		fmt.Fprintf(w, "warning: %s\n", x)
 	}
 	for _, f := range r.Failures {
-		f.describe(&b)
+		f.describe(w)
 	}
 	for _, f := range r.UnreadFiles {
-		fmt.Fprintf(&b, "not read completely: %s\n", f)
+		fmt.Fprintf(w, "not read completely: %s\n", f)
 	}
 	switch {
 	case r.Status != Success && (r.passing || r.Interrupted):
-		fmt.Fprintf(&b, "run the same command again to load what is missing; what is loaded is not loaded twice (label prefix %s)\n", r.LabelPrefix)
+		fmt.Fprintf(w, "run the same command again to load what is missing; what is loaded is not loaded twice (label prefix %s)\n", r.LabelPrefix)
 	case r.Status == Partial:
-		fmt.Fprintf(&b, "once the cause is fixed, run the same command again: what is loaded is not loaded twice (label prefix %s)\n", r.LabelPrefix)
+		fmt.Fprintf(w, "once the cause is fixed, run the same command again: what is loaded is not loaded twice (label prefix %s)\n", r.LabelPrefix)
 	case r.Status == Success && r.Chunks.AlreadyLoaded > 0:
-		fmt.Fprintf(&b, "to load the same bytes once more, use a label prefix other than %s\n", r.LabelPrefix)
+		fmt.Fprintf(w, "to load the same bytes once more, use a label prefix other than %s\n", r.LabelPrefix)
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }
 
 func rate(n, seconds float64) float64 {
@@ -250,23 +247,23 @@ func rate(n, seconds float64) float64 {
 	return n / seconds
 }
 
-func (f *Failure) describe(b *strings.Builder) {
+func (f *Failure) describe(w io.Writer) {
 	what := "not loaded"
 	if f.Unknown {
 		what = "outcome unknown"
 	}
 	if f.Bytes == 0 {
-		fmt.Fprintf(b, "%s: %s: %s\n", what, f.File, f.Reason)
+		fmt.Fprintf(w, "%s: %s: %s\n", what, f.File, f.Reason)
 		return
 	}
-	fmt.Fprintf(b, "%s: %s, bytes %d to %d, label %s: %s\n", what, f.File, f.Offset, f.Offset+f.Bytes, f.Label, f.Reason)
+	fmt.Fprintf(w, "%s: %s, bytes %d to %d, label %s: %s\n", what, f.File, f.Offset, f.Offset+f.Bytes, f.Label, f.Reason)
 	if f.FirstError != "" {
-		fmt.Fprintf(b, "  first error: %s\n", f.FirstError)
+		fmt.Fprintf(w, "  first error: %s\n", f.FirstError)
 	}
 	if f.ErrorURL != "" {
-		fmt.Fprintf(b, "  rows in error: %s\n", f.ErrorURL)
+		fmt.Fprintf(w, "  rows in error: %s\n", f.ErrorURL)
 	}
 	if f.Cure != "" {
-		fmt.Fprintf(b, "  what to do: %s\n", f.Cure)
+		fmt.Fprintf(w, "  what to do: %s\n", f.Cure)
 	}
 }

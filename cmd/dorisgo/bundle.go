@@ -83,15 +83,13 @@ type missingFile struct {
 }
 
 // WriteText writes the name of the archive if it has one, and notes what is missing.
-func (r *written) WriteText(w io.Writer) error {
+func (r *written) WriteText(w io.Writer) {
 	if len(r.Missing) > 0 {
 		fmt.Fprintf(r.notes, "%d files could not be collected: MISSING.txt in it says why\n", len(r.Missing))
 	}
-	if r.File == "-" {
-		return nil
+	if r.File != "-" {
+		fmt.Fprintln(w, r.File)
 	}
-	_, err := fmt.Fprintln(w, r.File)
-	return err
 }
 
 func writeBundle(cmd *cobra.Command, l *login, file string, logs []string, profile time.Duration) (*written, error) {

@@ -73,16 +73,13 @@ type checked struct {
 }
 
 // WriteText writes the warnings, and that all is fine: the error says it if not.
-func (c *checked) WriteText(w io.Writer) error {
-	var b strings.Builder
+func (c *checked) WriteText(w io.Writer) {
 	for _, text := range c.Warnings {
-		fmt.Fprintln(&b, "warning:", text)
+		fmt.Fprintln(w, "warning:", text)
 	}
 	if c.Valid {
-		fmt.Fprintln(&b, c.File, "is fine")
+		fmt.Fprintln(w, c.File, "is fine")
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }
 
 func configCheckCommand() *cobra.Command {

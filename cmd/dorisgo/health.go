@@ -122,15 +122,12 @@ type readiness struct {
 type readinesses []readiness
 
 // WriteText writes a line for each node that is ready: the error says why others are not.
-func (all readinesses) WriteText(w io.Writer) error {
+func (all readinesses) WriteText(w io.Writer) {
 	for _, r := range all {
 		if r.Ready {
-			if _, err := fmt.Fprintf(w, "%s: ready\n", r.Node); err != nil {
-				return err
-			}
+			fmt.Fprintf(w, "%s: ready\n", r.Node)
 		}
 	}
-	return nil
 }
 
 // askHealth asks each node, and returns an error if one is not ready. If only some of them

@@ -237,7 +237,7 @@ func previewCell(text string) string {
 }
 
 // WriteText implements output.Texter.
-func (d dryRun) WriteText(to io.Writer) error {
+func (d dryRun) WriteText(to io.Writer) {
 	w := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	if d.Statement != "" {
 		fmt.Fprintf(w, "%s;\n\n", d.Statement)
@@ -263,5 +263,5 @@ func (d dryRun) WriteText(to io.Writer) error {
 		fmt.Fprintln(w)
 	}
 	fmt.Fprintln(w, "nothing was created or loaded (--dry-run)")
-	return w.Flush()
+	w.Flush()
 }

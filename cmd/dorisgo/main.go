@@ -122,7 +122,8 @@ func root() *cobra.Command {
 	asked := c.Flags().Bool("version", false, "print the version")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if *asked {
-			return release{version.Version}.WriteText(c.OutOrStdout())
+			_, err := fmt.Fprintln(c.OutOrStdout(), "dorisgo", version.Version)
+			return err
 		}
 		return c.Help()
 	}
@@ -142,7 +143,6 @@ type release struct {
 }
 
 // WriteText implements output.Texter.
-func (r release) WriteText(w io.Writer) error {
-	_, err := fmt.Fprintln(w, "dorisgo", r.Version)
-	return err
+func (r release) WriteText(w io.Writer) {
+	fmt.Fprintln(w, "dorisgo", r.Version)
 }

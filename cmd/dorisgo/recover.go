@@ -90,26 +90,23 @@ func describe(o *raftfsm.Offline) *stopped {
 }
 
 // WriteText implements output.Texter.
-func (s *stopped) WriteText(w io.Writer) error {
-	var b strings.Builder
+func (s *stopped) WriteText(w io.Writer) {
 	written := "in a snapshot"
 	if s.Written != nil {
 		written = "written at " + *s.Written
 	}
 	if s.Index == 0 && len(s.Damage) > 0 {
-		fmt.Fprintf(&b, "no metadata of cluster %s is left: a recovery begins without tables and users, and root gets the password that a new cluster would\n", s.Cluster)
+		fmt.Fprintf(w, "no metadata of cluster %s is left: a recovery begins without tables and users, and root gets the password that a new cluster would\n", s.Cluster)
 	} else {
-		fmt.Fprintf(&b, "frontend %s of cluster %s, meta epoch %d\n", s.ID, s.Cluster, s.MetaEpoch)
-		fmt.Fprintf(&b, "last log entry: term %d, index %d, %s\n", s.Term, s.Index, written)
+		fmt.Fprintf(w, "frontend %s of cluster %s, meta epoch %d\n", s.ID, s.Cluster, s.MetaEpoch)
+		fmt.Fprintf(w, "last log entry: term %d, index %d, %s\n", s.Term, s.Index, written)
 	}
 	for _, f := range s.Members {
-		fmt.Fprintf(&b, "member %s at %s\n", f.ID, f.Address)
+		fmt.Fprintf(w, "member %s at %s\n", f.ID, f.Address)
 	}
 	for _, damage := range s.Damage {
-		fmt.Fprintf(&b, "damage: %s\n", damage)
+		fmt.Fprintf(w, "damage: %s\n", damage)
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }
 
 // recovery is what `fe recover` prints: what the frontend had, and the meta epoch that it
@@ -122,7 +119,7 @@ type recovery struct {
 }
 
 // WriteText implements output.Texter.
-func (r *recovery) WriteText(w io.Writer) error {
+func (r *recovery) WriteText(w io.Writer) {
 	const loss = `
 Changes that this frontend lacks are gone: tables, users and settings of the last
 moments. No query reads the rows of tables and partitions that were made since, also by
@@ -130,23 +127,20 @@ automatic partitioning, TRUNCATE or a schema change that rewrites a table. Backe
 them: once those run, dorisgo cluster status names each table with its rows, and
 dorisgo orphans export writes them out, so that you can load them again.
 `
-	if err := r.stopped.WriteText(w); err != nil {
-		return err
-	}
+	r.stopped.WriteText(w)
 	if r.NewEpoch == nil {
-		_, err := io.WriteString(w, loss+`
+		fmt.Fprint(w, loss+`
 Nothing was changed. Compare the last log entries of all frontends that are left, and run
 this on the one with the highest term, and among those the highest index, with
 --accept-loss.
 `)
-		return err
+		return
 	}
-	_, err := fmt.Fprintf(w, loss+`
+	fmt.Fprintf(w, loss+`
 This frontend is the only one of its cluster now, in meta epoch %d. Start it: backends that
 run notice it. Empty the meta_dir of every other frontend before it starts again: it joins
 as a new one. The replaced files are in %s.
 `, *r.NewEpoch, r.Kept)
-	return err
 }
 
 func recoverFE(o *raftfsm.Offline, accept bool, afterEpoch uint64) (_ any, err error) {

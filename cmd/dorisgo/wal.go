@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/spf13/cobra"
@@ -31,16 +30,11 @@ func walCommand() *cobra.Command {
 type inspections []*wal.Inspection
 
 // WriteText implements output.Texter.
-func (all inspections) WriteText(w io.Writer) error {
+func (all inspections) WriteText(w io.Writer) {
 	for _, i := range all {
-		if _, err := fmt.Fprintln(w, i.File); err != nil {
-			return err
-		}
-		if err := i.WriteText(w); err != nil {
-			return err
-		}
+		fmt.Fprintln(w, i.File)
+		_ = i.WriteText(w) // only w could fail it
 	}
-	return nil
 }
 
 func inspectWALs(files []string) (all inspections, err error) {
@@ -80,30 +74,27 @@ type surveyLoad struct {
 }
 
 // WriteText implements output.Texter. It lists the loads of lost parts alone.
-func (s *survey) WriteText(w io.Writer) error {
-	var b strings.Builder
-	fmt.Fprintf(&b, "group %s of table %d\n", s.Label, s.Table)
+func (s *survey) WriteText(w io.Writer) {
+	fmt.Fprintf(w, "group %s of table %d\n", s.Label, s.Table)
 	for _, p := range s.Parts {
 		rows := 0
 		for _, l := range p.Loads {
 			rows += l.Rows
 		}
 		if !p.Lost {
-			fmt.Fprintf(&b, "bytes %d to %d: %d loads, %d rows\n", p.Start, p.End, len(p.Loads), rows)
+			fmt.Fprintf(w, "bytes %d to %d: %d loads, %d rows\n", p.Start, p.End, len(p.Loads), rows)
 			continue
 		}
-		fmt.Fprintf(&b, "bytes %d to %d: LOST, with %d loads and %d rows as far as they can be made out\n", p.Start, p.End, len(p.Loads), rows)
+		fmt.Fprintf(w, "bytes %d to %d: LOST, with %d loads and %d rows as far as they can be made out\n", p.Start, p.End, len(p.Loads), rows)
 		for _, l := range p.Loads {
-			fmt.Fprintf(&b, "  request %s: %d rows\n", l.RequestID, l.Rows)
+			fmt.Fprintf(w, "  request %s: %d rows\n", l.RequestID, l.Rows)
 		}
 	}
 	if !s.accepted {
-		fmt.Fprintln(&b, "Nothing was changed. With --accept-loss the backend commits the loads that are not lost.")
+		fmt.Fprintln(w, "Nothing was changed. With --accept-loss the backend commits the loads that are not lost.")
 	} else if s.SalvagedTo != nil {
-		fmt.Fprintf(&b, "%s is replayed within seconds, or when the backend starts\n", *s.SalvagedTo)
+		fmt.Fprintf(w, "%s is replayed within seconds, or when the backend starts\n", *s.SalvagedTo)
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }
 
 func salvageWAL(path string, accept bool) (any, error) {

@@ -56,8 +56,9 @@ func TestFindingsAreProblems(t *testing.T) {
 			t.Fatal(err)
 		}
 		var text strings.Builder
-		if err := status.WriteText(&text); err != nil || !strings.Contains(text.String(), tc.what) || !strings.Contains(text.String(), tc.cure) {
-			t.Errorf("%v: %v\n%s", tc.failure, err, &text)
+		status.WriteText(&text)
+		if !strings.Contains(text.String(), tc.what) || !strings.Contains(text.String(), tc.cure) {
+			t.Errorf("%v:\n%s", tc.failure, &text)
 		}
 	}
 }

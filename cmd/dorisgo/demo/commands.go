@@ -263,11 +263,10 @@ func (d *demo) status(ctx context.Context) error {
 		var text strings.Builder
 		status, err := admin.Look(ctx, s)
 		if outage := admin.OutageOf(err); outage != nil {
-			err = outage.WriteText(&text)
+			outage.WriteText(&text)
 		} else if err == nil {
-			err = status.WriteText(&text)
-		}
-		if err != nil {
+			status.WriteText(&text)
+		} else {
 			return err
 		}
 		d.screen.say("%s", strings.TrimSpace(text.String()))

@@ -30,9 +30,8 @@ type Config struct {
 }
 
 // WriteText implements output.Texter.
-func (c *Config) WriteText(w io.Writer) error {
-	_, err := io.WriteString(w, c.Text)
-	return err
+func (c *Config) WriteText(w io.Writer) {
+	fmt.Fprint(w, c.Text)
 }
 
 var engines = []struct {

@@ -5,6 +5,7 @@
 package output
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -68,49 +69,47 @@ func (f *Format) Set(name string) error {
 	return nil
 }
 
-// Texter is a result that has a better form for people than a table.
-type Texter interface{ WriteText(w io.Writer) error }
+// Texter is a result that has a better form for people than a table. Its w is a buffer, which cannot fail.
+type Texter interface{ WriteText(w io.Writer) }
 
 // Print writes a command's result.
 func (f *Format) Print(w io.Writer, v any) error {
 	if list := reflect.ValueOf(v); list.Kind() == reflect.Slice && list.IsNil() {
 		v = reflect.MakeSlice(list.Type(), 0, 0).Interface() // [] and not null
 	}
-	if f.name == "table" {
-		if t, ok := v.(Texter); ok {
-			return t.WriteText(w)
-		}
-		return Table(w, v)
+	text, err := f.text(v)
+	if err == nil && len(text) > 0 {
+		_, err = w.Write(text)
 	}
-	var b strings.Builder
-	e := json.NewEncoder(&b)
-	e.SetIndent("", "  ")
-	e.SetEscapeHTML(false)
-	if err := e.Encode(v); err != nil {
-		return err
-	}
-	if f.name == "json" {
-		_, err := io.WriteString(w, b.String())
-		return err
-	}
-	return printYAML(w, b.String())
-}
-
-func printYAML(w io.Writer, text string) error {
-	out, err := yaml.JSONToYAML([]byte(text))
-	if err != nil {
-		return err
-	}
-	_, err = w.Write(out)
 	return err
 }
 
-// Table writes a slice of structs with a line for each, or a struct with a line for each
+func (f *Format) text(v any) ([]byte, error) {
+	var b bytes.Buffer
+	if f.name == "table" {
+		if t, ok := v.(Texter); ok {
+			t.WriteText(&b)
+		} else {
+			writeTable(&b, v)
+		}
+		return b.Bytes(), nil
+	}
+	e := json.NewEncoder(&b)
+	e.SetIndent("", "  ")
+	e.SetEscapeHTML(false)
+	if err := e.Encode(v); err != nil || f.name == "json" {
+		return b.Bytes(), err
+	}
+	return yaml.JSONToYAML(b.Bytes())
+}
+
+// writeTable writes a slice of structs with a line for each, or a struct with a line for each
 // field and its lists below. Fields with the tag table:"-" are for programs.
-func Table(w io.Writer, v any) error {
+func writeTable(w *bytes.Buffer, v any) {
 	value := reflect.Indirect(reflect.ValueOf(v))
 	if value.Kind() == reflect.Struct {
-		return record(w, value)
+		record(w, value)
+		return
 	}
 	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
 	fields := slices.DeleteFunc(columns(value.Type().Elem()), below)
@@ -126,10 +125,10 @@ func Table(w io.Writer, v any) error {
 		}
 		fmt.Fprintln(t, strings.Join(cells, "\t"))
 	}
-	return t.Flush()
+	t.Flush()
 }
 
-func record(w io.Writer, value reflect.Value) error {
+func record(w *bytes.Buffer, value reflect.Value) {
 	t := tabwriter.NewWriter(w, 0, 4, 2, ' ', 0)
 	fields := columns(value.Type())
 	for _, f := range fields {
@@ -137,9 +136,7 @@ func record(w io.Writer, value reflect.Value) error {
 			fmt.Fprintf(t, "%s\t%s\n", name(f), cell(value.FieldByIndex(f.Index)))
 		}
 	}
-	if err := t.Flush(); err != nil {
-		return err
-	}
+	t.Flush()
 	for _, f := range fields {
 		list := value.FieldByIndex(f.Index)
 		if !below(f) || list.Len() == 0 {
@@ -148,11 +145,10 @@ func record(w io.Writer, value reflect.Value) error {
 		fmt.Fprintf(w, "\n%s\n", strings.ToUpper(name(f)))
 		if list.Kind() == reflect.String {
 			fmt.Fprintln(w, list)
-		} else if err := Table(w, list.Interface()); err != nil {
-			return err
+		} else {
+			writeTable(w, list.Interface())
 		}
 	}
-	return nil
 }
 
 // columns are the fields of a struct that people see, with those of embedded ones.
