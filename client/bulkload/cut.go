@@ -164,8 +164,8 @@ func (c *cutter) one(ctx context.Context, r io.Reader, s *Source, split splitter
 		ch.name = known.Label
 	}
 	ch.label = ch.name
-	if at := p.text.end(); c.utf8 && at >= 0 {
-		ch.bad = fmt.Errorf("not valid UTF-8 at byte %d of %s (--encoding names another encoding, such as windows-1252; --check_utf8=false sends it anyway)", offset+at, s.Name)
+	if len(p.text.rest) > 0 {
+		ch.bad = fmt.Errorf("not valid UTF-8 at byte %d of %s (--encoding names another encoding, such as windows-1252; --check_utf8=false sends it anyway)", offset+p.text.valid, s.Name)
 	}
 	p.spool = nil // the chunk's from here on
 	return p.size, c.emit(ctx, ch)

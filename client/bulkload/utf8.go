@@ -5,60 +5,39 @@ import "unicode/utf8"
 // utf8Check looks for the first byte that is not UTF-8 in a text that comes in
 // pieces.
 type utf8Check struct {
-	// pending are the bytes of a character that is not complete.
-	pending []byte
-	read    int64
-	bad     bool
-	at      int64
+	// valid counts the bytes up to the last good character. rest follows them: a character that is cut short, or bad bytes.
+	valid int64
+	rest  []byte
 }
 
 func (u *utf8Check) write(p []byte) {
-	if u.bad {
+	if utf8.FullRune(u.rest) { // no further byte can mend it
 		return
 	}
-	for len(u.pending) > 0 && len(p) > 0 {
-		u.pending = append(u.pending, p[0])
-		p = p[1:]
-		if !utf8.FullRune(u.pending) {
-			continue
-		}
-		if r, n := utf8.DecodeRune(u.pending); r == utf8.RuneError && n == 1 {
-			u.bad, u.at = true, u.read
-			return
-		}
-		u.read += int64(len(u.pending))
-		u.pending = u.pending[:0]
+	if len(u.rest) > 0 {
+		u.rest = append(u.rest, p...)
+		p = u.rest
 	}
-	whole := p
-	for i := 1; i < utf8.UTFMax && i <= len(p); i++ {
-		if tail := p[len(p)-i:]; utf8.RuneStart(tail[0]) {
-			if !utf8.FullRune(tail) {
-				whole = p[:len(p)-i]
-			}
-			break
-		}
-	}
-	if !utf8.Valid(whole) {
-		for n := 0; ; {
-			r, size := utf8.DecodeRune(whole[n:])
-			if r == utf8.RuneError && size == 1 {
-				u.bad, u.at = true, u.read+int64(n)
-				return
-			}
-			n += size
-		}
-	}
-	u.read += int64(len(whole))
-	u.pending = append(u.pending, p[len(whole):]...)
+	n := validPrefix(p)
+	u.valid += int64(n)
+	u.rest = append(u.rest[:0], p[n:min(len(p), n+utf8.UTFMax)]...)
 }
 
-// end is the offset of the first bad byte, -1 if the text is valid.
-func (u *utf8Check) end() int64 {
-	switch {
-	case u.bad:
-		return u.at
-	case len(u.pending) > 0:
-		return u.read
+// validPrefix counts the bytes of the good characters that p begins with.
+func validPrefix(p []byte) int {
+	// utf8.Valid is much faster than the loop below, but the last character may be cut short.
+	n := max(0, len(p)-1)
+	for n > 0 && !utf8.RuneStart(p[n]) {
+		n--
 	}
-	return -1
+	if !utf8.Valid(p[:n]) {
+		n = 0
+	}
+	for {
+		r, size := utf8.DecodeRune(p[n:])
+		if r == utf8.RuneError && size <= 1 {
+			return n
+		}
+		n += size
+	}
 }
