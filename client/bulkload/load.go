@@ -86,15 +86,15 @@ const resolveTime = 5 * time.Second
 // then requests are cut and what became of them is asked for. The error is one
 // of the options; everything else is in the report.
 func Run(ctx context.Context, sources []*Source, o Options) (*Report, error) {
-	f, err := o.form(&Reading{Headers: o.Headers})
-	if err = cmp.Or(err, checkPrefix(o.Prefix)); err != nil {
+	if err := o.Check(); err != nil {
 		return nil, err
 	}
 	o.ChunkBytes = cmp.Or(max(o.ChunkBytes, 0), DefaultChunkBytes)
 	o.fill()
-	r := &run{o: &o, report: newReport(&o, sources), began: time.Now()}
-	r.all(ctx, f, sources)
-	r.report.finish(time.Since(r.began), ctx.Err() != nil)
+	began := time.Now()
+	r := &run{o: &o, report: newReport(&o, sources)}
+	r.all(ctx, sources)
+	r.report.finish(time.Since(began), ctx.Err() != nil)
 	return r.report, nil
 }
 
@@ -134,8 +134,7 @@ func (o Options) Ask(ctx context.Context, question func(context.Context) error) 
 
 // run is one call of Run.
 type run struct {
-	o     *Options
-	began time.Time
+	o *Options
 
 	mu     sync.Mutex
 	report *Report
@@ -149,7 +148,7 @@ type run struct {
 }
 
 // all cuts and sends.
-func (r *run) all(ctx context.Context, f *form, sources []*Source) {
+func (r *run) all(ctx context.Context, sources []*Source) {
 	chunks := make(chan *chunk)
 	cutting, stop := context.WithCancel(ctx)
 	defer stop()
@@ -185,7 +184,7 @@ func (r *run) all(ctx context.Context, f *form, sources []*Source) {
 	for _, s := range rotatedFirst(sources) {
 		var p *plan
 		var err error
-		if cut.form, err = r.prepare(cutting, s, f); err == nil {
+		if cut.form, err = r.prepare(cutting, s); err == nil {
 			p, err = r.plan(cutting, s, cut.form)
 		} else if _, stop := errors.AsType[*StopError](err); !stop {
 			_ = r.recall(cutting) // the next source meets the same error

@@ -68,10 +68,10 @@ func (o *Options) form(reading *Reading) (*form, error) {
 	return f, nil
 }
 
-// prepare finds the form of a source; plain is that of the options.
-func (r *run) prepare(ctx context.Context, s *Source, plain *form) (*form, error) {
+// prepare finds the form of a source.
+func (r *run) prepare(ctx context.Context, s *Source) (*form, error) {
 	if r.o.Prepare == nil {
-		return plain, nil
+		return r.o.form(&Reading{Headers: r.o.Headers})
 	}
 	reading, err := r.o.Prepare(ctx, s)
 	if err != nil {

@@ -47,8 +47,7 @@ type Options struct {
 	// TLS is for https endpoints; nil trusts the authorities of the machine. With neither, requests
 	// are still encrypted wherever a server can do that (trust.Prefer).
 	TLS *tls.Config
-	// Transport is http.RoundTripper for tests; nil makes one that honours
-	// HTTP_PROXY and NO_PROXY.
+	// Transport, if nil, is one that honours HTTP_PROXY and NO_PROXY.
 	Transport http.RoundTripper
 }
 

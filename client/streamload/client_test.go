@@ -158,7 +158,7 @@ func TestVerdicts(t *testing.T) {
 		{Reply{HTTP: 200, Message: "HTTP 200: <html>"}, Again},
 	} {
 		if got := tt.reply.Verdict(); got != tt.want {
-			t.Errorf("%+v: %s, want %s", tt.reply, got, tt.want)
+			t.Errorf("%+v: %d, want %d", tt.reply, got, tt.want)
 		}
 	}
 }

@@ -14,7 +14,6 @@ type Reply struct {
 	// HTTP is the HTTP status.
 	HTTP              int   `json:"-"`
 	TxnID             int64 `json:"TxnId"`
-	Label             string
 	Status            string
 	ExistingJobStatus string
 	Message           string
@@ -22,7 +21,6 @@ type Reply struct {
 	LoadedRows        int64 `json:"NumberLoadedRows"`
 	FilteredRows      int64 `json:"NumberFilteredRows"`
 	UnselectedRows    int64 `json:"NumberUnselectedRows"`
-	LoadBytes         int64
 	ErrorURL          string
 	FirstErrorMsg     string
 	// UnconvertedValues counts the values that became NULL because their column cannot hold
@@ -99,11 +97,6 @@ const (
 	// Refused: every load like this one would be refused.
 	Refused
 )
-
-// String is the verdict's name in messages.
-func (v Verdict) String() string {
-	return [...]string{"loaded", "already loaded", "running", "to be tried again", "bad data", "refused"}[v]
-}
 
 // refusals are the codes in brackets of answers that the same request meets
 // again.

@@ -24,19 +24,15 @@ import (
 type loadFlags struct {
 	sources, urls []string
 	login
-	table                  string
-	sniff                  sniff.Options
-	create, dryRun, force  bool
-	header                 []string
-	curlHeaders            []string
-	label                  string
-	compress, checkUTF8    bool
-	timeout, workers       int
-	maxBytes               int64
-	retries, retryInterval int
-	reportEvery            int
-	quiet                  bool
-	debug                  bool
+	table               string
+	sniff               sniff.Options
+	create, dryRun      bool
+	header, curlHeaders []string
+	// load has the flags that need no conversion.
+	load bulkload.Options
+	// These are in seconds.
+	timeout, retryInterval, reportEvery int
+	quiet, debug                        bool
 }
 
 // partialError: some of it was done. Exit code 4.
@@ -74,7 +70,7 @@ func loadCommand() *cobra.Command {
 	p.StringVar(&f.db, "db", "", "database; without it, the only one that has the table")
 	p.StringVar(&f.table, "table", "", "table; without it, the name of the file")
 	p.BoolVar(&f.create, "create", false, "make the table, and the database, from the files if they do not exist")
-	p.BoolVar(&f.force, "force", false, "load a file whole that has changed since it was loaded, or begins like another")
+	p.BoolVar(&f.load.Force, "force", false, "load a file whole that has changed since it was loaded, or begins like another")
 	p.BoolVar(&f.dryRun, "dry-run", false, "show what is found, the statement for a missing table and the first rows; change nothing")
 	p.StringVar(&f.sniff.Encoding, "encoding", "", "of the files, such as windows-1252 or gbk, if it is not found")
 	p.StringVar(&f.sniff.Decimal, "decimal", "", "decimal mark, . or , where the numbers do not prove it")
@@ -96,13 +92,13 @@ func loadCommand() *cobra.Command {
 	p.StringVar(&f.ca, "ssl_ca", "", "PEM file of the authorities to verify https addresses by, in place of the machine's")
 	p.StringArrayVar(&f.header, "header", nil, "Stream Load headers as name:value?name:value; may be repeated; label is taken for --label")
 	p.StringArrayVarP(&f.curlHeaders, "request_header", "H", nil, "one Stream Load header as name: value, in which ? is nothing special; may be repeated")
-	p.StringVar(&f.label, "label", bulkload.DefaultPrefix, "prefix of all labels")
-	p.BoolVar(&f.compress, "compress", false, "send bodies as LZ4")
+	p.StringVar(&f.load.Prefix, "label", bulkload.DefaultPrefix, "prefix of all labels")
+	p.BoolVar(&f.load.Compress, "compress", false, "send bodies as LZ4")
 	p.IntVar(&f.timeout, "timeout", 36000, "bound of one request, and of the wait for an earlier one under the same label, in seconds")
-	p.Int64Var(&f.maxBytes, "max_byte_per_task", bulkload.DefaultChunkBytes, "a chunk ends at the first row that ends at so many bytes or more")
-	p.IntVar(&f.workers, "workers", 0, "chunks that are sent at a time; 0 is a number that fits the processors")
-	p.BoolVar(&f.checkUTF8, "check_utf8", true, "refuse chunks that are not UTF-8, before they are sent")
-	p.IntVar(&f.retries, "auto_retry_times", 8, "how often a chunk is sent again when nothing else helps")
+	p.Int64Var(&f.load.ChunkBytes, "max_byte_per_task", bulkload.DefaultChunkBytes, "a chunk ends at the first row that ends at so many bytes or more")
+	p.IntVar(&f.load.Workers, "workers", 0, "chunks that are sent at a time; 0 is a number that fits the processors")
+	p.BoolVar(&f.load.CheckUTF8, "check_utf8", true, "refuse chunks that are not UTF-8, before they are sent")
+	p.IntVar(&f.load.Retries, "auto_retry_times", 8, "how often a chunk is sent again when nothing else helps")
 	p.IntVar(&f.retryInterval, "auto_retry_interval", 60, "longest pause before that, in seconds; the first is one second, each later one twice as long")
 	p.IntVar(&f.reportEvery, "report_duration", 1, "seconds between two states of the progress bar's rates")
 	p.BoolVarP(&f.quiet, "quiet", "q", false, "neither progress nor notes on standard error")
@@ -169,15 +165,14 @@ func runLoad(cmd *cobra.Command, f *loadFlags, args []string) (any, error) {
 
 // options checks the flags.
 func (f *loadFlags) options() (bulkload.Options, error) {
-	o := bulkload.Options{
-		Headers: map[string]string{}, Prefix: f.label, Force: f.force, ChunkBytes: f.maxBytes, Workers: f.workers,
-		Compress: f.compress, CheckUTF8: f.checkUTF8, Timeout: time.Duration(f.timeout) * time.Second,
-		Retries: f.retries, RetryPause: time.Duration(f.retryInterval) * time.Second,
-	}
+	o := f.load
+	o.Headers = map[string]string{}
+	o.Timeout = time.Duration(f.timeout) * time.Second
+	o.RetryPause = time.Duration(f.retryInterval) * time.Second
 	switch {
-	case f.timeout < 1 || f.maxBytes < 1 || f.reportEvery < 1:
+	case f.timeout < 1 || o.ChunkBytes < 1 || f.reportEvery < 1:
 		return o, errors.New("--timeout, --max_byte_per_task and --report_duration have to be positive")
-	case f.workers < 0 || f.retries < 0 || f.retryInterval < 0:
+	case o.Workers < 0 || o.Retries < 0 || f.retryInterval < 0:
 		return o, errors.New("--workers, --auto_retry_times and --auto_retry_interval cannot be negative")
 	}
 	o.Workers = cmp.Or(o.Workers, min(8, max(2, runtime.GOMAXPROCS(0))))
