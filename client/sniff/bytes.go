@@ -56,15 +56,12 @@ func (f *File) unpack(ctx context.Context) (err error) {
 		f.find("compressed (%s)", unpack)
 	}
 	f.whole = len(f.sample) < n
-	r, done, err := f.unpacked(bytes.NewReader(f.sample))
-	if err != nil {
-		return err
-	}
-	defer done()
-	// The sample may end within a block. Of other damage the server tells.
-	f.sample, err = io.ReadAll(io.LimitReader(r, SampleBytes))
-	f.whole = f.whole && err == nil && len(f.sample) < SampleBytes
-	return nil
+	return f.read(bytes.NewReader(f.sample), false, func(r io.Reader) error {
+		// The sample may end within a block. Of other damage the server tells.
+		f.sample, err = io.ReadAll(io.LimitReader(r, SampleBytes))
+		f.whole = f.whole && err == nil && len(f.sample) < SampleBytes
+		return nil
+	})
 }
 
 // wideEncodings are known by their byte order marks, the longer ones first.
@@ -121,13 +118,8 @@ func (f *File) decode() error {
 	return err
 }
 
-// decoded is a text of the file in UTF-8.
-func (f *File) decoded(r io.Reader) io.Reader {
-	if f.encoding == nil {
-		return r
-	}
-	return f.encoding.NewDecoder().Reader(r)
-}
+// decoded is a text of a file with an encoding, in UTF-8.
+func (f *File) decoded(r io.Reader) io.Reader { return f.encoding.NewDecoder().Reader(r) }
 
 // wideName names the encoding of a text with a byte order mark, or with a zero in most of
 // its odd or even bytes and hardly any of the others.

@@ -102,6 +102,9 @@ func Open(ctx context.Context, s *bulkload.Source, o Options) (*File, error) {
 	return f, nil
 }
 
+// headers returns a copy of those that were given, for a plan to change.
+func (f *File) headers() map[string]string { return maps.Collect(maps.All(f.o.Headers)) }
+
 // format is the header's, or parquet or arrow for such a file; "" if the text has to tell.
 func (f *File) format() string {
 	given := strings.ToLower(f.o.Headers["format"])
@@ -228,10 +231,7 @@ type Plan struct {
 
 // Into finds how to load the file into a table. columns is nil if they are not known.
 func (f *File) Into(ctx context.Context, columns []streamload.Column) (*Plan, error) {
-	p := &Plan{file: f, Reading: bulkload.Reading{Headers: maps.Clone(f.o.Headers), Warnings: slices.Clone(f.warnings)}}
-	if p.Headers == nil {
-		p.Headers = map[string]string{}
-	}
+	p := &Plan{file: f, Reading: bulkload.Reading{Headers: f.headers(), Warnings: slices.Clone(f.warnings)}}
 	switch {
 	case f.format() == "parquet":
 		p.Headers["format"], p.Found = "parquet", strings.Join(append([]string{"Parquet"}, f.found...), ", ")
@@ -292,16 +292,12 @@ func (f *File) Into(ctx context.Context, columns []streamload.Column) (*Plan, er
 }
 
 // audit is the Reading's.
-func (p *Plan) audit(r io.Reader) []string {
-	r, done, err := p.file.unpacked(r)
-	if err != nil {
-		return nil // the load meets the same error
-	}
-	defer done()
-	if p.Encoded {
-		r = p.file.decoded(r)
-	}
-	return p.text.audit(r, p.text.plan().rewrites()).warnings
+func (p *Plan) audit(r io.Reader) (warnings []string) {
+	_ = p.file.read(r, p.Encoded, func(r io.Reader) error { // the load meets the same error
+		warnings = p.text.audit(r, p.text.plan().rewrites()).warnings
+		return nil
+	})
+	return warnings
 }
 
 // rewrites reports whether the rows are converted.
@@ -329,34 +325,31 @@ func (p *Plan) convertIfNeeded() {
 }
 
 func (p *Plan) converter(t text, respell bool) func(w io.Writer, r io.Reader, first bool) error {
-	f := p.file
 	return func(w io.Writer, r io.Reader, first bool) error {
-		r, done, err := f.unpacked(r)
-		if err != nil {
+		return p.file.read(r, p.Encoded, func(r io.Reader) error {
+			if respell {
+				return t.convert(w, r, first)
+			}
+			_, err := io.Copy(w, r)
 			return err
-		}
-		defer done()
-		if p.Encoded {
-			r = f.decoded(r)
-		}
-		if respell {
-			return t.convert(w, r, first)
-		}
-		_, err = io.Copy(w, r)
-		return err
+		})
 	}
 }
 
-// unpacked undoes the compression that was left to the server.
-func (f *File) unpacked(r io.Reader) (_ io.Reader, done func(), _ error) {
-	if f.packed == "" {
-		return r, func() {}, nil
+// read shows some bytes of the file to use, without the compression that was left to the server. With decode they are in UTF-8.
+func (f *File) read(r io.Reader, decode bool, use func(io.Reader) error) error {
+	if f.packed != "" {
+		u, err := load.Decompress(f.packed, r, 1<<62)
+		if err != nil {
+			return err
+		}
+		defer u.Close()
+		r = u
 	}
-	u, err := load.Decompress(f.packed, r, 1<<62)
-	if err != nil {
-		return nil, nil, err
+	if decode && f.encoding != nil {
+		r = f.decoded(r)
 	}
-	return u, func() { u.Close() }, nil
+	return use(r)
 }
 
 // survey shows each value to its field: those of the sample, and then those of the whole
@@ -396,12 +389,7 @@ func (f *File) scan(ctx context.Context, all bool, read func(io.Reader) error) e
 		return err
 	}
 	defer source.Close()
-	r, done, err := f.unpacked(source)
-	if err != nil {
-		return err
-	}
-	defer done()
-	return errors.Join(read(f.decoded(r)), ctx.Err())
+	return errors.Join(f.read(source, true, read), ctx.Err())
 }
 
 // lines is the sample without a last line that may be cut short.

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 
@@ -92,10 +91,9 @@ func (f *File) looksLikeJSON(t *table) bool {
 // layJSON finds the layout by the first line, unless spread says that objects are known to span lines.
 func (f *File) layJSON(ctx context.Context, t *table, spread bool) (text, error) {
 	given := f.o.Headers
-	o := &objects{table: t, keyring: newKeyring(), rows: plan{headers: map[string]string{}, described: f.format() == "json", byKeys: true}}
+	o := &objects{table: t, keyring: newKeyring(), rows: plan{headers: f.headers(), described: f.format() == "json", byKeys: true}}
 	p := &o.rows
-	start, title := f.firstValue()
-	maps.Copy(p.headers, given)
+	start, heads := f.firstValue()
 	if p.headers["format"] = "json"; given["jsonpaths"] != "" || given["json_root"] != "" {
 		p.bare = true // keys are not the columns' names
 		return o, nil
@@ -117,10 +115,10 @@ func (f *File) layJSON(ctx context.Context, t *table, spread bool) (text, error)
 	default:
 		p.find("JSON Lines")
 	}
-	if o.heads = title; title > 0 {
-		above := dialect{separator: ",", eol: "\n", quote: '"'}.title(f.lines(), 0, &record{line: title + 1}, nil)
+	if o.heads = heads; heads > 0 {
+		above := title{dialect: dialect{separator: ",", eol: "\n", quote: '"'}, sample: f.lines(), below: &record{line: heads + 1}}
 		if line := above.firstRow(); line > 0 {
-			return nil, fmt.Errorf("JSON begins below line %d, but line %d looks like a row of another kind: load the parts as files of their own. -H 'format: lines' loads one row for each line", title, line)
+			return nil, fmt.Errorf("JSON begins below line %d, but line %d looks like a row of another kind: load the parts as files of their own. -H 'format: lines' loads one row for each line", heads, line)
 		}
 		p.tidy = true
 		above.tell(&p.notes, "JSON")
@@ -131,7 +129,7 @@ func (f *File) layJSON(ctx context.Context, t *table, spread bool) (text, error)
 	if err := f.scan(ctx, all, func(r io.Reader) error { return o.findKeys(ctx, r, all || f.whole) }); err != nil {
 		return nil, err
 	}
-	if p.flaw != "" && !p.uncut && byLine == "" && strip == "" && f.isValidJSON(ctx, all, title) {
+	if p.flaw != "" && !p.uncut && byLine == "" && strip == "" && f.isValidJSON(ctx, all, heads) {
 		return f.layJSON(ctx, t, true)
 	}
 	p.tidy = p.tidy || o.clashes.n > 0 || o.remarks.n > 0
@@ -349,7 +347,6 @@ func (o *objects) walk(r io.Reader, visit func(line int, values []item) bool) er
 func (o *objects) convert(to io.Writer, from io.Reader, first bool) error {
 	w := bufio.NewWriterSize(to, 64<<10)
 	var out []byte
-	var failed error
 	err := o.each(from, first, &tally{}, func(_ int, row []byte) bool {
 		if row = bytes.TrimPrefix(row, []byte(byteOrderMark)); isRemark(row) {
 			row = nil
@@ -375,11 +372,8 @@ func (o *objects) convert(to io.Writer, from io.Reader, first bool) error {
 			}
 		}
 		out = append(append(out, row[done:]...), '\n')
-		_, failed = w.Write(out)
-		return failed == nil
+		_, err := w.Write(out)
+		return err == nil // Flush has it too
 	})
-	if err = errors.Join(err, failed); err != nil {
-		return err
-	}
-	return w.Flush()
+	return errors.Join(err, w.Flush())
 }

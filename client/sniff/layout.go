@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -79,10 +78,7 @@ const maxFooter = 2
 // layCSV finds dialect, header and fields.
 func (f *File) layCSV(ctx context.Context, t *table) (*sheet, error) {
 	given := f.o.Headers
-	s := &sheet{rows: plan{headers: maps.Clone(given)}}
-	if s.rows.headers == nil {
-		s.rows.headers = map[string]string{}
-	}
+	s := &sheet{rows: plan{headers: f.headers()}}
 	skip, named := atoi(given["skip_lines"]), strings.HasPrefix(f.format(), "csv_with_names")
 	if named {
 		skip = 1 + strings.Count(f.format(), "types")

@@ -2,7 +2,6 @@ package sniff
 
 import (
 	"fmt"
-	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -177,18 +176,24 @@ func errNoLineColumn(t *table) error {
 	return fmt.Errorf("this is a log, whose lines go into one column: name it as in -H 'columns: %s%s', or make a new table with --create", Quoted(name), stamps)
 }
 
+// lineSheet has a record of one cell for each line, and no fields yet.
+func (f *File) lineSheet() (*sheet, error) {
+	d, err := f.lineDialect()
+	s := &sheet{dialect: d, heads: atoi(f.o.Headers["skip_lines"]), width: 1}
+	s.rows = plan{headers: f.headers(), described: true, bare: true, partly: true}
+	delete(s.rows.headers, "format")
+	delete(s.rows.headers, "enclose")
+	s.rows.find("a log, one row for each line")
+	return s, err
+}
+
 // layLines makes a row of each line.
 func (f *File) layLines(t *table) (text, error) {
-	d, err := f.lineDialect()
+	s, err := f.lineSheet()
 	if err != nil {
 		return nil, err
 	}
-	s := &sheet{dialect: d, heads: atoi(f.o.Headers["skip_lines"]), width: 1}
 	p := &s.rows
-	*p = plan{headers: map[string]string{}, described: true, bare: true, partly: true}
-	maps.Copy(p.headers, f.o.Headers)
-	delete(p.headers, "format")
-	delete(p.headers, "enclose")
 	c := f.lineColumn(t)
 	switch {
 	case c == nil && t.sources == nil:
@@ -200,8 +205,7 @@ func (f *File) layLines(t *table) (text, error) {
 	}
 	p.fields = []*field{{name: c.name, column: c.name}}
 	p.headers["column_separator"] = fmt.Sprintf(`\x%x`, csv.NoSeparator)
-	p.find("a log, one row for each line")
-	if d.eol == "\r" {
+	if s.eol == "\r" {
 		p.headers["line_delimiter"] = `\r`
 	}
 	return s, nil

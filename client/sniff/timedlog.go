@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"errors"
 	"io"
-	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -67,23 +66,20 @@ func (f *File) layTimedLog(t *table) (text, error) {
 	if !t.suitsTimedLog() {
 		return nil, errors.New("the format log needs a table with the columns time, level and message, and no header columns: --create makes such a table")
 	}
-	d, err := f.lineDialect()
+	s, err := f.lineSheet()
 	if err != nil {
 		return nil, err
 	}
-	l := &timedLog{sheet: &sheet{dialect: d, heads: atoi(f.o.Headers["skip_lines"]), width: 1}}
+	l, p := &timedLog{sheet: s}, &s.rows
 	// The file is not cut into chunks, since a line may take its time from the one before.
-	p := &l.rows
-	*p = plan{headers: map[string]string{}, described: true, bare: true, partly: true, tidy: true, uncut: true}
-	maps.Copy(p.headers, f.o.Headers)
-	for _, name := range []string{"enclose", "skip_lines", "line_delimiter", "column_separator"} {
+	p.tidy, p.uncut = true, true
+	for _, name := range []string{"skip_lines", "line_delimiter", "column_separator"} {
 		delete(p.headers, name)
 	}
 	p.headers["format"] = "json"
 	for _, c := range l.columns() {
 		p.fields = append(p.fields, &field{name: c.Name, column: c.Name})
 	}
-	p.find("a log, one row for each line")
 	l.setClock(f)
 	return l, nil
 }
@@ -159,7 +155,6 @@ func (l *timedLog) after(before []byte) *timedLog {
 
 func (l *timedLog) convert(to io.Writer, from io.Reader, _ bool) error {
 	w := bufio.NewWriterSize(to, 64<<10)
-	var failed error
 	err := l.walk(from, func(_ int, values []item) bool {
 		out := w.AvailableBuffer()
 		for _, v := range values {
@@ -168,8 +163,8 @@ func (l *timedLog) convert(to io.Writer, from io.Reader, _ bool) error {
 			}
 		}
 		out[0] = '{'
-		_, failed = w.Write(append(out, "}\n"...))
-		return failed == nil
+		_, err := w.Write(append(out, "}\n"...))
+		return err == nil // Flush has it too
 	})
-	return errors.Join(err, cmp.Or(failed, w.Flush()))
+	return errors.Join(err, w.Flush())
 }

@@ -19,7 +19,7 @@ func (s *sheet) takeHeader(sample []byte, header *record, skip int, t *table) er
 	if t.fresh {
 		copy(columns, newProfile(s.records(sample, header.last, topRows)).columns)
 	}
-	above := s.title(sample, skip, header, columns)
+	above := title{s.dialect, sample, skip, header, columns}
 	if line := above.firstRow(); line > 0 {
 		err := fmt.Errorf("line %d has the names of the columns, but line %d above it looks like a row: load the parts as files of their own. -H 'skip_lines: %d' skips both, -H 'skip_lines: 0' loads both", header.line, line, header.last)
 		if !s.rows.described || t.fresh {
@@ -43,10 +43,6 @@ type title struct {
 	skip    int
 	below   *record
 	columns []column
-}
-
-func (d dialect) title(sample []byte, skip int, below *record, columns []column) title {
-	return title{d, sample, skip, below, columns}
 }
 
 func (t title) records(d dialect) []record {
