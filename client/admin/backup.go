@@ -23,22 +23,15 @@ type Snapshot struct {
 }
 
 // Repositories are the names of the repositories.
-func Repositories(ctx context.Context, c *client.Conn) (names []string, err error) {
-	rows, err := ask(ctx, c, "SHOW REPOSITORIES")
-	for _, r := range rows {
-		names = append(names, r["RepoName"])
-	}
-	return names, err
+func Repositories(ctx context.Context, c Runner) ([]string, error) {
+	return list(ctx, c, "SHOW REPOSITORIES", func(r row) string { return r["RepoName"] })
 }
 
 // Snapshots lists a repository, oldest first.
 func Snapshots(ctx context.Context, c *client.Conn, repository string) ([]Snapshot, error) {
-	rows, err := ask(ctx, c, "SHOW SNAPSHOT ON %s ORDER BY Timestamp", name(repository))
-	out := []Snapshot{}
-	for _, r := range rows {
-		out = append(out, Snapshot{r["Snapshot"], r["Timestamp"], r["Database"], r["Tables"], Bytes(r.number("Bytes")), r["Status"]})
-	}
-	return out, err
+	return list(ctx, c, "SHOW SNAPSHOT ON "+name(repository)+" ORDER BY Timestamp", func(r row) Snapshot {
+		return Snapshot{r["Snapshot"], r["Timestamp"], r["Database"], r["Tables"], Bytes(r.number("Bytes")), r["Status"]}
+	})
 }
 
 // DropSnapshot deletes a snapshot and lists those that are left.

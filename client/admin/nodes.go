@@ -38,16 +38,14 @@ type Frontend struct {
 
 // Frontends lists the frontends.
 func Frontends(ctx context.Context, c Runner) ([]Frontend, error) {
-	rows, err := ask(ctx, c, "SHOW FRONTENDS")
-	var out []Frontend
-	for _, r := range rows {
-		out = append(out, Frontend{
+	out, err := list(ctx, c, "SHOW FRONTENDS", func(r row) Frontend {
+		return Frontend{
 			Address: r.address("EditLogPort"), Leads: r.is("IsMaster"), Role: strings.ToLower(r["Role"]), Alive: r.is("Alive"),
 			QueryPort: Port(r.number("QueryPort")), HTTPPort: Port(r.number("HttpPort")), RPCPort: Port(r.number("RpcPort")), ID: r["Name"],
 			Applied: r.known("ReplayedJournalId"), Version: build(r["Version"]), Problem: r["ErrMsg"],
 			replaced: r["EditLogPort"] == "", Zone: r["Zone"], Machine: r["Machine"],
-		})
-	}
+		}
+	})
 	slices.SortFunc(out, func(a, b Frontend) int { return strings.Compare(a.Address, b.Address) })
 	return out, err
 }
@@ -175,9 +173,7 @@ func (b *Backend) contents() string {
 
 // Backends lists the backends.
 func Backends(ctx context.Context, c Runner) ([]Backend, error) {
-	rows, err := ask(ctx, c, "SHOW BACKENDS")
-	var out []Backend
-	for _, r := range rows {
+	return list(ctx, c, "SHOW BACKENDS", func(r row) Backend {
 		b := Backend{
 			ID: r.number("BackendId"), Address: r.address("HeartbeatPort"), Alive: r.is("Alive"), Leaving: r.is("SystemDecommissioned"),
 			Replicas: r.number("TabletNum"), Data: r.size("DataUsedCapacity"), Free: r.size("AvailCapacity"), Total: r.size("TotalCapacity"),
@@ -194,9 +190,8 @@ func Backends(ctx context.Context, c Runner) ([]Backend, error) {
 		if used, err := strconv.ParseFloat(strings.TrimSuffix(r["UsedPct"], " %"), 64); err == nil {
 			b.UsedPercent = &used
 		}
-		out = append(out, b)
-	}
-	return out, err
+		return b
+	})
 }
 
 // findBackend finds a backend by address or id.

@@ -43,6 +43,15 @@ func ask(ctx context.Context, c Runner, stmt string, args ...any) ([]row, error)
 	return out, nil
 }
 
+// list makes an item of each row of a statement.
+func list[T any](ctx context.Context, c Runner, stmt string, item func(row) T) (items []T, _ error) {
+	rows, err := ask(ctx, c, "%s", stmt)
+	for _, r := range rows {
+		items = append(items, item(r))
+	}
+	return items, err
+}
+
 // explainedError replaces a text of Go or of the driver.
 type explainedError struct {
 	text  string

@@ -50,12 +50,9 @@ func SalvageTablet(ctx context.Context, c Runner, id int64, accept bool) (*Salva
 			FirstKey: r["FirstKey"], LastKey: r["LastKey"], KeysPath: r["KeysFile"], Effect: r["Effect"], Missing: r.known("LostRows") == nil,
 		})
 	}
-	warnings, err := ask(ctx, c, "SHOW WARNINGS")
+	s.Repairs, err = list(ctx, c, "SHOW WARNINGS", func(r row) string { return r["Message"] })
 	if err != nil {
 		return nil, err
-	}
-	for _, r := range warnings {
-		s.Repairs = append(s.Repairs, r["Message"])
 	}
 	return s, nil
 }

@@ -68,18 +68,17 @@ func Look(ctx context.Context, c Runner) (*Status, error) {
 	if s.Backends, err = Backends(ctx, c); err != nil {
 		return nil, err
 	}
-	rows, err := ask(ctx, c, "SHOW PROC '/cluster_health/tablet_health'")
-	if err != nil {
-		return nil, err
-	}
-	for _, r := range rows {
-		s.Databases = append(s.Databases, Health{
+	s.Databases, err = list(ctx, c, "SHOW PROC '/cluster_health/tablet_health'", func(r row) Health {
+		return Health{
 			DB: r["DbName"], Tablets: r.number("TabletNum"), Healthy: r.number("HealthyNum"), Missing: r.number("ReplicaMissingNum"),
 			Behind: r.number("VersionIncompleteNum"), Moving: r.number("ReplicaRelocatingNum"), Unreadable: r.number("UnrecoverableNum"),
 			Unavailable: r.number("UnavailableNum"), AtRisk: r.number("AtRiskNum"),
-		})
+		}
+	})
+	if err != nil {
+		return nil, err
 	}
-	rows, err = ask(ctx, c, "SHOW PROC '/cluster_balance/running_tablets'")
+	rows, err := ask(ctx, c, "SHOW PROC '/cluster_balance/running_tablets'")
 	if err != nil {
 		return nil, err
 	}
@@ -91,12 +90,9 @@ func Look(ctx context.Context, c Runner) (*Status, error) {
 	if err != nil {
 		return nil, err
 	}
-	rows, err = ask(ctx, c, "SHOW PROC '/cluster_health/notices'")
+	s.Notices, err = list(ctx, c, "SHOW PROC '/cluster_health/notices'", func(r row) Problem { return Problem{r["Notice"], r["Cure"]} })
 	if err != nil {
 		return nil, err
-	}
-	for _, r := range rows {
-		s.Notices = append(s.Notices, Problem{r["Notice"], r["Cure"]})
 	}
 	var lost []Txn
 	if slices.ContainsFunc(s.Frontends, func(f Frontend) bool { return f.Leads }) { // nobody else knows

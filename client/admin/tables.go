@@ -102,17 +102,16 @@ func Describe(ctx context.Context, c *client.Conn, t TableName) (*TableDetails, 
 		return nil, fmt.Errorf("there is no table %s.%s: dorisgo table list %s shows its tables", t.DB, t.Table, t.DB)
 	}
 	d := &TableDetails{Table: all[i]}
-	rows, err := ask(ctx, c, "ADMIN SHOW REPLICA DISTRIBUTION FROM %s", t.sql())
+	d.Spread, err = list(ctx, c, "ADMIN SHOW REPLICA DISTRIBUTION FROM "+t.sql(), func(r row) Share {
+		return Share{r.number("BackendId"), r.number("ReplicaNum"), Bytes(r.number("ReplicaSize"))}
+	})
 	if err != nil {
 		return nil, err
-	}
-	for _, r := range rows {
-		d.Spread = append(d.Spread, Share{r.number("BackendId"), r.number("ReplicaNum"), Bytes(r.number("ReplicaSize"))})
 	}
 	if d.Unhealthy, err = Replicas(ctx, c, t, true); err != nil {
 		return nil, err
 	}
-	rows, err = ask(ctx, c, "SHOW CREATE TABLE %s", t.sql())
+	rows, err := ask(ctx, c, "SHOW CREATE TABLE %s", t.sql())
 	if err == nil && len(rows) == 1 {
 		d.Create = rows[0]["Create Table"]
 	}
@@ -191,14 +190,14 @@ func FindTablet(ctx context.Context, c *client.Conn, id int64) (*Tablet, error) 
 // tablets as they are. Replicas that a majority contradicts are copied again.
 func CheckTablets(ctx context.Context, c *client.Conn, ids []int64) ([]Tablet, error) {
 	var all []Tablet
-	var list []string
+	var texts []string
 	for _, id := range ids {
 		t, err := FindTablet(ctx, c, id)
 		if err != nil {
 			return nil, err
 		}
-		all, list = append(all, *t), append(list, strconv.FormatInt(id, 10))
+		all, texts = append(all, *t), append(texts, strconv.FormatInt(id, 10))
 	}
-	_, err := ask(ctx, c, `ADMIN CHECK TABLET (%s) PROPERTIES ("type" = "consistency")`, strings.Join(list, ", "))
+	_, err := ask(ctx, c, `ADMIN CHECK TABLET (%s) PROPERTIES ("type" = "consistency")`, strings.Join(texts, ", "))
 	return all, err
 }

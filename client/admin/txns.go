@@ -28,9 +28,9 @@ var Undecided = []string{"PREPARE", "PRECOMMITTED", "COMMITTED", "LOST"}
 
 // Txns lists the transactions of a database, or of all, that are in one of some states.
 func Txns(ctx context.Context, c Runner, db string, states []string) ([]Txn, error) {
-	var list []string
+	var quoted []string
 	for _, s := range states {
-		list = append(list, quote(s))
+		quoted = append(quoted, quote(s))
 	}
 	dbs, err := oneOrAll(ctx, c, db)
 	if err != nil {
@@ -38,7 +38,7 @@ func Txns(ctx context.Context, c Runner, db string, states []string) ([]Txn, err
 	}
 	var out []Txn
 	for _, db := range dbs {
-		more, err := txns(ctx, c, db, "status IN ("+strings.Join(list, ", ")+")")
+		more, err := txns(ctx, c, db, "status IN ("+strings.Join(quoted, ", ")+")")
 		if err != nil {
 			return nil, err
 		}
@@ -48,15 +48,12 @@ func Txns(ctx context.Context, c Runner, db string, states []string) ([]Txn, err
 }
 
 func txns(ctx context.Context, c Runner, db, where string) ([]Txn, error) {
-	rows, err := ask(ctx, c, "SHOW TRANSACTION FROM %s WHERE %s", name(db), where)
-	var out []Txn
-	for _, r := range rows {
-		out = append(out, Txn{
+	return list(ctx, c, "SHOW TRANSACTION FROM "+name(db)+" WHERE "+where, func(r row) Txn {
+		return Txn{
 			DB: db, ID: r.number("TransactionId"), Label: r["Label"], Status: r["TransactionStatus"], Source: r["LoadJobSourceType"],
 			Prepared: r["PrepareTime"], Finished: r["FinishTime"], Reason: r["Reason"], Problem: r["ErrMsg"],
-		})
-	}
-	return out, err
+		}
+	})
 }
 
 // FindTxn finds a transaction by its id or label.

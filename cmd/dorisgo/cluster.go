@@ -72,12 +72,12 @@ func namesOf[T any](items []T, name func(T) string) (all []string) {
 	return all
 }
 
-func frontendNames(ctx context.Context, s *client.Conn) ([]string, error) {
+func frontendNames(ctx context.Context, s admin.Runner) ([]string, error) {
 	all, err := admin.Frontends(ctx, s)
 	return namesOf(all, func(f admin.Frontend) string { return f.Address }), err
 }
 
-func backendNames(ctx context.Context, s *client.Conn) ([]string, error) {
+func backendNames(ctx context.Context, s admin.Runner) ([]string, error) {
 	all, err := admin.Backends(ctx, s)
 	return namesOf(all, func(b admin.Backend) string { return b.Address }), err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dorisgo/client"
+	"dorisgo/client/admin"
 	"dorisgo/cmd/dorisgo/output"
 	"dorisgo/internal/trust"
 )
@@ -100,7 +101,7 @@ func splitFrontend(text string, port int) (string, int, error) {
 }
 
 // names lists what an argument may be, for the completion of shells.
-type names func(ctx context.Context, s *client.Conn) ([]string, error)
+type names func(ctx context.Context, s admin.Runner) ([]string, error)
 
 // askCluster has a command ask a running cluster and print what run found, also beside an
 // error. arg says what its first argument may be.

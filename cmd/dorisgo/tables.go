@@ -18,7 +18,7 @@ func tableCommand() *cobra.Command {
 		Example: "  dorisgo table list shop -H db1",
 	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
 		return found(admin.Tables(ctx, s, first(args)))
-	}, databaseNames), askCluster(&cobra.Command{
+	}, admin.Databases), askCluster(&cobra.Command{
 		Use: "show DATABASE.TABLE", Short: "Show a table: its size, where its replicas are, and which are unhealthy", Args: cobra.ExactArgs(1),
 		Example: "  dorisgo table show shop.orders -H db1",
 	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
@@ -110,22 +110,18 @@ func txnCommand() *cobra.Command {
 		Example: "  dorisgo txn list shop --status PRECOMMITTED -H db1",
 	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
 		return found(admin.Txns(ctx, s, first(args), states))
-	}, databaseNames)
+	}, admin.Databases)
 	list.Flags().StringSliceVar(&states, "status", admin.Undecided, "states to list, also VISIBLE and ABORTED")
 	c.AddCommand(list, askCluster(&cobra.Command{
 		Use: "show DATABASE ID|LABEL", Short: "Show what became of a load", Args: cobra.ExactArgs(2),
 		Example: "  dorisgo txn show shop my_load_17 -H db1",
 	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
 		return found(admin.FindTxn(ctx, s, args[0], args[1]))
-	}, databaseNames), askCluster(&cobra.Command{
+	}, admin.Databases), askCluster(&cobra.Command{
 		Use: "abort DATABASE ID|LABEL", Short: "Abort an uncommitted load, such as an abandoned two-phase load", Args: cobra.ExactArgs(2),
 		Example: "  dorisgo txn abort shop my_load_17 -H db1",
 	}, func(ctx context.Context, s *client.Conn, args []string) (any, error) {
 		return found(admin.AbortTxn(ctx, s, args[0], args[1]))
-	}, databaseNames))
+	}, admin.Databases))
 	return c
-}
-
-func databaseNames(ctx context.Context, c *client.Conn) ([]string, error) {
-	return admin.Databases(ctx, c)
 }
