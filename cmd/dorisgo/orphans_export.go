@@ -62,11 +62,8 @@ func (o *orphans) export(ctx context.Context, w, notes io.Writer, args []string,
 	var columns []value.Column
 	write := func(have []value.Column, rows *block.Block) error {
 		if columns == nil {
-			if columns = have; !asJSON {
-				if _, err := out.Write(csvNames(columns)); err != nil {
-					return err
-				}
-			}
+			columns = have
+			writeNames(out, columns, asJSON)
 		}
 		rows, err := rows.Project(have, columns)
 		if err != nil {

@@ -97,11 +97,7 @@ func exportWALs(w, notes io.Writer, fs vfs.FS, files []string, asJSON bool) erro
 		return err
 	}
 	out := bufio.NewWriter(w)
-	if !asJSON {
-		if _, err := out.Write(csvNames(columns)); err != nil {
-			return err
-		}
-	}
+	writeNames(out, columns, asJSON)
 	var unsound []error
 	for _, path := range files {
 		rows := block.New(value.Types(columns))
@@ -141,14 +137,12 @@ func writeRows(out *bufio.Writer, rows *block.Block, columns []value.Column, asJ
 	return err
 }
 
-func csvNames(columns []value.Column) (line []byte) {
-	for i, c := range columns {
-		if i > 0 {
-			line = append(line, ',')
-		}
-		line = appendEnclosed(line, []byte(c.Name))
+// writeNames writes the first line of a CSV. out keeps an error for its next write.
+func writeNames(out *bufio.Writer, columns []value.Column, asJSON bool) {
+	if !asJSON {
+		enclosed := func(c value.Column) string { return string(appendEnclosed(nil, []byte(c.Name))) }
+		fmt.Fprintln(out, strings.Join(namesOf(columns, enclosed), ","))
 	}
-	return append(line, '\n')
 }
 
 // appendCSVRow encloses all texts, so that none of them is taken for NULL.
