@@ -123,7 +123,7 @@ func (c Ingest) run(ctx context.Context, s *session, r *Result) error {
 		l.query = "SELECT COUNT(*) FROM " + s.path(names[0]) + " WHERE " + c.Table.names(1) + " < 100"
 	}
 	if c.Reader {
-		l.beside = s.reader("SELECT " + c.Table.names(1) + " FROM " + s.path(names[0]) + " LIMIT 10")
+		l.read = "SELECT " + c.Table.names(1) + " FROM " + s.path(names[0]) + " LIMIT 10"
 	}
 	if c.Pipeline > 1 {
 		l.pipeline(c.Pipeline)

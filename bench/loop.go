@@ -43,8 +43,8 @@ type loop struct {
 	watcher func(*pass)
 	// query, if set, is what a soak asks beside the writers.
 	query string
-	// beside, if set, starts what runs during each pass.
-	beside func(context.Context) (stop func() error)
+	// read, if set, is repeated during each pass, and must see all acknowledged rows.
+	read string
 	// pace, unless it is 0, is the least time between a line's requests. Their turns are spread evenly.
 	pace time.Duration
 	// resting are the lines that wait for their turn.

@@ -37,14 +37,3 @@ func (s *session) readBeside(ctx context.Context, setup []string, query string, 
 		return reader.Wait()
 	}
 }
-
-// reader returns a loop's beside, which repeats a query that sees all acknowledged rows.
-func (s *session) reader(query string) func(context.Context) (stop func() error) {
-	var setup []string
-	if s.Doris {
-		setup = []string{"SET read_own_writes = 'all'"}
-	}
-	return func(ctx context.Context) func() error {
-		return s.readBeside(ctx, setup, query, readerPeriod, func(time.Duration) {})
-	}
-}

@@ -302,8 +302,12 @@ func (s *session) play(ctx context.Context, l *loop, what string, d time.Duratio
 		finish = s.trackLag(ctx, l)
 	}
 	stop := func() error { return nil }
-	if l.beside != nil {
-		stop = l.beside(ctx)
+	if l.read != "" {
+		var setup []string
+		if s.Doris {
+			setup = []string{"SET read_own_writes = 'all'"}
+		}
+		stop = s.readBeside(ctx, setup, l.read, readerPeriod, func(time.Duration) {})
 	}
 	p, err := l.play(ctx, d, s.Timeout, func(p *pass) {
 		s.say(fmt.Sprintf("%s, %.0f s, %s/s", what, p.elapsed.Seconds(), commas(p.rate())))
@@ -333,7 +337,7 @@ func (s *session) fill(ctx context.Context, w *writer, n int, what string) error
 // create makes a table. Unless it is to be kept, it does not outlive the run.
 func (s *session) create(name string, t *Table, m model, keep bool) error {
 	m.hiddenKey = s.NeedsKey
-	create := t.createMySQL(s.path(name), m)
+	create := t.createStandard(s.path(name), m) + " ENGINE=InnoDB"
 	if s.Doris {
 		create = t.createDoris(s.path(name), m, s.Buckets, s.Replicas)
 	}

@@ -100,10 +100,6 @@ func (t *Table) createDoris(path string, m model, buckets, replicas int) string 
 		path, t.Definitions(), key, t.names(t.keys), t.names(1), buckets, props)
 }
 
-func (t *Table) createMySQL(path string, m model) string {
-	return t.createStandard(path, m) + " ENGINE=InnoDB"
-}
-
 // createStandard makes no index that the model does not need, since each makes writes dearer.
 func (t *Table) createStandard(path string, m model) string {
 	key := ""

@@ -99,10 +99,7 @@ func (c *Conn) logIn(l Login) error {
 	b = append(append(b, byte(len(proof))), proof...)
 	b = append(append(b, native...), 0)
 	for range 4 {
-		if err := c.write(b); err != nil {
-			return err
-		}
-		p, err := c.read()
+		p, err := c.exchange(b)
 		if err != nil {
 			return err
 		}
@@ -157,10 +154,7 @@ func (c *Conn) Exec(sql string) error {
 
 // Query runs a statement and returns its rows' values as text; NULL is empty.
 func (c *Conn) Query(sql string) ([][]string, error) {
-	if err := c.command(comQuery, sql); err != nil {
-		return nil, err
-	}
-	p, err := c.read()
+	p, err := c.command(comQuery, sql)
 	if err != nil || p[0] == 0x00 {
 		return nil, err
 	}
@@ -234,10 +228,7 @@ func (c *Conn) skip(n int) error {
 
 // Prepare prepares a statement and returns its id.
 func (c *Conn) Prepare(sql string) (id uint32, params int, err error) {
-	if err := c.command(comPrepare, sql); err != nil {
-		return 0, 0, err
-	}
-	p, err := c.read()
+	p, err := c.command(comPrepare, sql)
 	if err != nil {
 		return 0, 0, err
 	}
@@ -253,10 +244,7 @@ func (c *Conn) Prepare(sql string) (id uint32, params int, err error) {
 
 // insert runs an INSERT and returns the transaction id that Doris' answer names.
 func (c *Conn) insert(sql string) (txnID int64, err error) {
-	if err := c.command(comQuery, sql); err != nil {
-		return 0, err
-	}
-	p, err := c.read()
+	p, err := c.command(comQuery, sql)
 	if err != nil {
 		return 0, err
 	}
@@ -270,21 +258,24 @@ func (c *Conn) insert(sql string) (txnID int64, err error) {
 // Close ends the connection.
 func (c *Conn) Close() error { return c.nc.Close() }
 
-func (c *Conn) command(cmd byte, body string) error {
+// command returns the first packet of its answer.
+func (c *Conn) command(cmd byte, body string) ([]byte, error) {
 	if err := c.nc.SetDeadline(time.Now().Add(c.timeout)); err != nil {
-		return err
+		return nil, err
 	}
 	c.seq = 0
-	return c.write(append([]byte{cmd}, body...))
+	return c.exchange(append([]byte{cmd}, body...))
 }
 
-func (c *Conn) write(p []byte) error {
+// exchange writes a packet, and reads the next.
+func (c *Conn) exchange(p []byte) ([]byte, error) {
 	if len(p) >= maxPacket {
-		return fmt.Errorf("a packet of %d bytes is too long", len(p))
+		return nil, fmt.Errorf("a packet of %d bytes is too long", len(p))
 	}
-	_, err := c.nc.Write(append([]byte{byte(len(p)), byte(len(p) >> 8), byte(len(p) >> 16), c.seq}, p...))
-	c.seq++
-	return err
+	if _, err := c.nc.Write(append([]byte{byte(len(p)), byte(len(p) >> 8), byte(len(p) >> 16), c.seq}, p...)); err != nil {
+		return nil, err
+	}
+	return c.read()
 }
 
 // read returns the next payload, never empty; an ERR is an error.
