@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"math"
 	"math/rand/v2"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -144,9 +146,27 @@ func (c *connection) load(ctx context.Context, f *fleet, d *dashboard) error {
 	rows := float64(*hosts * f.reports)
 	d.loadRate = rows / time.Since(start).Seconds()
 	retry.Sleep(ctx, min(*duration*2, 20*time.Second))
-	size, err := c.sum(ctx, c.size, c.sizeAt)
-	d.rowBytes = float64(size) / rows
-	return err
+	return c.weigh(ctx, d, rows)
+}
+
+// weigh notes the bytes on disk of each of so many rows.
+func (c *connection) weigh(ctx context.Context, d *dashboard, rows float64) error {
+	for _, sql := range c.size {
+		size, err := c.sum(ctx, sql, c.sizeAt)
+		if err != nil {
+			return err
+		}
+		d.rowBytes += float64(size) / rows
+	}
+	if c.files == "" {
+		return nil
+	}
+	return filepath.Walk(filepath.Join(c.server.Dir, c.files), func(_ string, info fs.FileInfo, err error) error {
+		if err == nil && !info.IsDir() {
+			d.rowBytes += float64(info.Size()) / rows
+		}
+		return err
+	})
 }
 
 func (c *connection) sum(ctx context.Context, sql string, column int) (sum int, _ error) {

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/http"
 	"net/url"
 	"os"
@@ -46,14 +45,14 @@ func (d logDialect) inSQL(at, minute string) logDialect {
 
 // logSources has dorisgo first, which makes the table from the first write. VictoriaLogs has a stream for each pod.
 var logSources = []*logSource{{
-	source: source{name: "dorisgo", install: ours(0), ask: askOurs, setup: sources[0].setup, size: "SHOW TABLETS FROM logs", sizeAt: sources[0].sizeAt},
+	source: source{name: "dorisgo", install: ours(0), ask: askOurs, setup: sources[0].setup, size: []string{"SHOW TABLETS FROM logs"}, sizeAt: sources[0].sizeAt},
 	logDialect: logDialect{
 		pod: "doc['kubernetes']['pod_name'] = '%s'", word: "message MATCH_ALL '%s'", phrase: "message MATCH_PHRASE '%s'",
 		errors: "doc['level'] = 'error'", withUser: "doc['user'] IS NOT NULL", service: "doc['kubernetes']['container_name']", user: "doc['user']",
 	}.inSQL("`time`", "date_trunc(`time`, 'minute')"),
 	send: sendBulk, senders: 4, batches: 1,
 }, {
-	source: source{name: victoriaLogs.name, install: victoriaLogs.install, ask: askVictoriaLogs},
+	source: source{name: victoriaLogs.name, install: victoriaLogs.install, ask: askVictoriaLogs, files: "data"},
 	logDialect: logDialect{
 		span: "_time:[%s, %s)", pod: `{kubernetes.pod_name="%s"}`, word: `"%s"`, phrase: `"%s"`, part: "*%s*", pattern: `~"%s"`, errors: "level:=error", withUser: "user:*",
 		and: " ", clock: time.RFC3339, service: "kubernetes.container_name", user: "user",
@@ -62,7 +61,7 @@ var logSources = []*logSource{{
 	},
 	send: sendJSONLines, senders: 4, batches: 1,
 }, {
-	source: source{name: clickHouse.name, install: clickHouse.install, ask: askClickHouse, size: "SELECT bytes_on_disk FROM system.parts WHERE active AND table = 'logs'", setup: []string{
+	source: source{name: clickHouse.name, install: clickHouse.install, ask: askClickHouse, size: []string{"SELECT bytes_on_disk FROM system.parts WHERE active AND table = 'logs'"}, setup: []string{
 		"SET date_time_input_format = 'best_effort', use_query_condition_cache = 0",
 		"CREATE TABLE logs (time DateTime64(6, 'UTC') CODEC(Delta, ZSTD), message String CODEC(ZSTD), " + each("%s LowCardinality(String)", []string{"level", "user", "stream"}) +
 			", kubernetes " + podTuple + ", INDEX words message TYPE text(tokenizer = splitByNonAlpha, support_phrase_search = 1))" +
@@ -121,14 +120,6 @@ func askVictoriaLogs(ctx context.Context, c *connection, query string) (rows [][
 	return rows, took, err
 }
 
-// bytesOf is what the logs take on disk.
-func (c *connection) bytesOf(ctx context.Context) (int, error) {
-	if c.size != "" {
-		return c.sum(ctx, c.size, c.sizeAt)
-	}
-	return c.dirBytes("data")
-}
-
 // inUTC spells a time as all servers' are compared. Any other value stays as it is.
 func inUTC(v string) string {
 	for _, zone := range []string{"", "Z"} {
@@ -137,15 +128,4 @@ func inUTC(v string) string {
 		}
 	}
 	return v
-}
-
-// dirBytes adds up the files in a folder of the server's directory.
-func (c *connection) dirBytes(folder string) (size int, err error) {
-	err = filepath.Walk(filepath.Join(c.server.Dir, folder), func(_ string, info fs.FileInfo, err error) error {
-		if err == nil && !info.IsDir() {
-			size += int(info.Size())
-		}
-		return err
-	})
-	return size, err
 }

@@ -161,7 +161,5 @@ func (s *logSource) load(ctx context.Context, c *connection, f *logFile, d *dash
 	d.loadRate = float64(f.lines) / time.Since(start).Seconds()
 	// VictoriaLogs counts new lines a moment before it finds them.
 	retry.Sleep(ctx, mergeTime())
-	size, err := c.bytesOf(ctx)
-	d.rowBytes = float64(size) / float64(f.lines)
-	return err
+	return c.weigh(ctx, d, float64(f.lines))
 }

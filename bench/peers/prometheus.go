@@ -31,25 +31,26 @@ const (
 type metricSource struct {
 	source
 	prefix string
-	// flush is the path that makes a peer write its samples to files in the directory files.
-	flush, files string
+	// flush is the path that makes a peer write its samples to files.
+	flush string
 	// ownRate says that rate() has another definition than in Prometheus, so that those answers cannot be compared.
 	ownRate bool
 }
 
 var metricSources = []*metricSource{{
-	source: source{name: "dorisgo", install: ours(0), ask: askOurs}, prefix: "/prometheus/bench",
+	source: source{name: "dorisgo", install: ours(0), ask: askOurs, size: []string{"SHOW TABLETS FROM bench.samples", "SHOW TABLETS FROM bench.series"}, sizeAt: sources[0].sizeAt},
+	prefix: "/prometheus/bench",
 }, {
-	source: source{name: "Prometheus 3.16", install: added(
+	source: source{name: "Prometheus 3.16", files: "data/snapshots", install: added(
 		startWith("bin/prometheus", "--web.listen-address=", "--storage.tsdb.path=", "--config.file="+os.DevNull, "--web.enable-remote-write-receiver", "--web.enable-admin-api",
 			// Blocks of a week stand for those that compactions would have made of the history.
 			"--storage.tsdb.retention.time=2y", "--storage.tsdb.min-block-duration=162h"),
 		"go", "github.com/prometheus/prometheus/cmd/prometheus@v0.316.0", "-tags", "remove_all_sd,netgo,osusergo,grpcnotrace")},
-	flush: "/api/v1/admin/tsdb/snapshot", files: "data/snapshots",
+	flush: "/api/v1/admin/tsdb/snapshot",
 }, {
-	source: source{name: "VictoriaMetrics 1.79", install: added(
+	source: source{name: "VictoriaMetrics 1.79", files: "data", install: added(
 		startWith("usr/bin/victoria-metrics", "-httpListenAddr=", "-storageDataPath=", "-retentionPeriod=50y", "-search.disableCache"), "deb", "victoria-metrics=1.79*")},
-	flush: "/internal/force_flush", files: "data", ownRate: true,
+	flush: "/internal/force_flush", ownRate: true,
 }}
 
 // startWith starts a program, given its flags for the address and for the data, and further ones.
@@ -130,18 +131,7 @@ func (s *metricSource) load(ctx context.Context, c *connection, d *dashboard) er
 	}
 	retry.Sleep(ctx, mergeTime())
 	d.rowMicros = float64((c.server.CPU() - before).Microseconds()) / sampleCount
-	size, err := s.bytesOf(ctx, c)
-	d.rowBytes = float64(size) / sampleCount
-	return err
-}
-
-func (s *metricSource) bytesOf(ctx context.Context, c *connection) (int, error) {
-	if s.files != "" {
-		return c.dirBytes(s.files)
-	}
-	samples, errSamples := c.sum(ctx, "SHOW TABLETS FROM bench.samples", sources[0].sizeAt)
-	series, errSeries := c.sum(ctx, "SHOW TABLETS FROM bench.series", sources[0].sizeAt)
-	return samples + series, errors.Join(errSamples, errSeries)
+	return c.weigh(ctx, d, sampleCount)
 }
 
 // askRange returns the values of each series as a row.

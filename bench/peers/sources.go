@@ -29,8 +29,9 @@ type source struct {
 	ask func(ctx context.Context, c *connection, sql string) ([][]string, time.Duration, error)
 	// setup runs before the first write.
 	setup []string
-	// size is a statement whose column sizeAt adds up to the table's bytes.
-	size   string
+	// Its bytes on disk are those of the folder files, or else the sum of column sizeAt of the statements in size.
+	files  string
+	size   []string
 	sizeAt int
 	// csv says that it takes no Influx lines.
 	csv bool
@@ -41,17 +42,17 @@ var sources = []*source{{
 	name: "dorisgo", install: ours(0), ask: askOurs,
 	dialect: dialect{"`time`", "date_trunc(`time`, 'minute')", "date_trunc(`time`, 'hour')", each("max_by(%s, `time`)", fields) + " FROM cpu GROUP BY hostname"},
 	setup:   []string{"SET GLOBAL time_zone = 'UTC'", "SET time_zone = 'UTC'", "CREATE DATABASE bench", "USE bench"},
-	size:    "SHOW TABLETS FROM cpu", sizeAt: 8,
+	size:    []string{"SHOW TABLETS FROM cpu"}, sizeAt: 8,
 }, {
 	name: questDBPlain.title(questDBVersion), install: questDBPlain.install, ask: askQuestDB,
 	dialect: dialect{"timestamp", "timestamp_floor('m', timestamp)", "timestamp_floor('h', timestamp)", each("%s", fields) + " FROM (cpu LATEST ON timestamp PARTITION BY hostname)"},
-	size:    "SELECT diskSize FROM table_partitions('cpu')",
+	size:    []string{"SELECT diskSize FROM table_partitions('cpu')"},
 }, {
 	name: clickHouse.name, install: clickHouse.install, ask: askClickHouse, csv: true,
 	dialect: dialect{"time", "toStartOfMinute(time)", "toStartOfHour(time)", each("argMax(%s, time)", fields) + " FROM cpu GROUP BY hostname"},
 	setup: []string{"CREATE TABLE cpu (hostname LowCardinality(String), " + each("%s LowCardinality(String)", tags) + ", " +
 		each("%s Int64 CODEC(Delta, ZSTD)", fields) + ", time DateTime('UTC') CODEC(Delta, ZSTD)) ENGINE MergeTree ORDER BY (hostname, time)"},
-	size: "SELECT bytes_on_disk FROM system.parts WHERE active AND table = 'cpu'",
+	size: []string{"SELECT bytes_on_disk FROM system.parts WHERE active AND table = 'cpu'"},
 }}
 
 var clickHouse = &server{name: "ClickHouse 26.11", install: added(startClickHouse, "pip", "chdb-core==26.11.1")}
