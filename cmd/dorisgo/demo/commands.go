@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"dorisgo/client/admin"
@@ -238,14 +239,18 @@ func (d *demo) setMode(ctx context.Context, mode string) error {
 func (d *demo) check(ctx context.Context) error {
 	total, byDevice := d.load.acknowledged()
 	var repeated int64
+	var invisible atomic.Int64
+	notice := d.explainWait(&invisible)
 	err := d.withLeader(ctx, checkTime, func(ctx context.Context, s *session) (err error) {
 		var missing int64
 		missing, repeated, err = compare(ctx, s, byDevice)
+		invisible.Store(missing)
 		if missing > 0 {
 			return fmt.Errorf("%d of %d acknowledged rows are not visible after %s: start the nodes that are down, and check again", missing, total, checkTime)
 		}
 		return err
 	})
+	notice.Stop()
 	if repeated > 0 {
 		return fmt.Errorf("the table has %d duplicates of acknowledged rows", repeated)
 	}
@@ -253,6 +258,17 @@ func (d *demo) check(ctx context.Context) error {
 		d.screen.say("Each of the %d acknowledged rows is stored exactly once.", total)
 	}
 	return err
+}
+
+// explainWait says what a check waits for, unless the timer is stopped within a second. Most checks take less.
+func (d *demo) explainWait(invisible *atomic.Int64) *time.Timer {
+	return time.AfterFunc(time.Second, func() {
+		what := "the cluster to answer"
+		if n := invisible.Load(); n > 0 {
+			what = fmt.Sprintf("%d of the acknowledged rows to become visible", n)
+		}
+		d.screen.say("Waiting up to %s for %s...", checkTime, what)
+	})
 }
 
 func (d *demo) status(ctx context.Context) error {
