@@ -1,7 +1,5 @@
 package duck
 
-import "C"
-
 import (
 	"bytes"
 	"fmt"
@@ -56,21 +54,18 @@ func (c *conn) scanLive(cols []value.Column, files []File) (scans []string) {
 const deadOffer = ":dead"
 
 // is_dead(file, position) gives 0 or 1. file is an index in conn.dead.
-//
-//export dorisgo_is_dead
-func dorisgo_is_dead(info, input, output unsafe.Pointer) {
-	call, chunk := mapping.FunctionInfo{Ptr: info}, mapping.DataChunk{Ptr: input}
-	n, first := int(mapping.DataChunkGetSize(chunk)), vectorOf(chunk, 0).data
-	dead, _ := offered(callerOf(call), deadOffer).([]bitmap.Bitmap)
-	files, positions := unsafe.Slice((*uint32)(first), n), unsafe.Slice((*int64)(vectorOf(chunk, 1).data), n)
-	out := unsafe.Slice((*bool)(mapping.VectorGetData(mapping.Vector{Ptr: output})), n)
+func isDead(c call) {
+	n, first := c.rows, c.arg(0).data
+	dead, _ := offered(c.caller(), deadOffer).([]bitmap.Bitmap)
+	files, positions := unsafe.Slice((*uint32)(first), n), unsafe.Slice((*int64)(c.arg(1).data), n)
+	out := unsafe.Slice((*bool)(mapping.VectorGetData(c.output)), n)
 	step := 1
 	if raw := unsafe.Slice((*byte)(first), 4*n); n > 0 && bytes.Equal(raw[4:], raw[:len(raw)-4]) {
 		step = n // all rows are of one file
 	}
 	for i := 0; i < n; i += step {
 		if int(files[i]) >= len(dead) {
-			mapping.ScalarFunctionSetError(call, "BUG: the dead rows of a file are unknown")
+			c.fail("BUG: the dead rows of a file are unknown")
 			return
 		}
 		lookUp(out[i:i+step], dead[files[i]], positions[i:i+step])

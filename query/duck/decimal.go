@@ -1,11 +1,5 @@
 package duck
 
-/*
-void dorisgo_decimal_multiply(void *, void *, void *);
-void dorisgo_decimal_divide(void *, void *, void *);
-*/
-import "C"
-
 import (
 	"fmt"
 	"math/bits"
@@ -23,12 +17,10 @@ import (
 
 func decimalFunctions() []function {
 	var out []function
-	for name, call := range map[string]unsafe.Pointer{
-		"decimal_multiply": C.dorisgo_decimal_multiply, "decimal_divide": C.dorisgo_decimal_divide,
-	} {
+	for name, run := range map[string]func(call){"decimal_multiply": decimalMultiply, "decimal_divide": decimalDivide} {
 		for scale := range uint8(value.MaxDecimalPrecision + 1) {
 			f := function{
-				name: fmt.Sprintf("%s_%d", name, scale), call: call,
+				name: fmt.Sprintf("%s_%d", name, scale), run: run,
 				args: []mapping.Type{mapping.TypeAny, mapping.TypeAny}, result: mapping.CreateDecimalType(value.MaxDecimalPrecision, scale),
 			}
 			out = append(out, f.with(ownNulls)) // NULL comes of a division by 0 as well
@@ -37,12 +29,11 @@ func decimalFunctions() []function {
 	return out
 }
 
-//export dorisgo_decimal_multiply
-func dorisgo_decimal_multiply(info, input, output unsafe.Pointer) {
-	if multiplySmall(mapping.DataChunk{Ptr: input}, mapping.Vector{Ptr: output}) {
+func decimalMultiply(c call) {
+	if multiplySmall(c) {
 		return
 	}
-	eachDecimal(info, input, output, func(a, b value.Int128, scales [3]int) (v value.Int128, null, ok bool) {
+	c.eachDecimal(func(a, b value.Int128, scales [3]int) (v value.Int128, null, ok bool) {
 		v, ok = value.MulDecimal(a, b, scales[2]-scales[0]-scales[1])
 		return v, false, ok
 	})
@@ -51,9 +42,9 @@ func dorisgo_decimal_multiply(info, input, output unsafe.Pointer) {
 // multiplySmall is the fast path for the usual vectors: nothing needs rounding, and the
 // factors fit into 64 bits, so no product has more than 38 digits. It reports whether
 // that was so.
-func multiplySmall(chunk mapping.DataChunk, out mapping.Vector) bool {
-	a, b := decimalsOf(mapping.DataChunkGetVector(chunk, 0)), decimalsOf(mapping.DataChunkGetVector(chunk, 1))
-	result, n := decimalsOf(out), int(mapping.DataChunkGetSize(chunk))
+func multiplySmall(c call) bool {
+	a, b := decimalsOf(mapping.DataChunkGetVector(c.input, 0)), decimalsOf(mapping.DataChunkGetVector(c.input, 1))
+	result, n := decimalsOf(c.output), c.rows
 	if result.scale != a.scale+b.scale {
 		return false
 	}
@@ -68,14 +59,13 @@ func multiplySmall(chunk mapping.DataChunk, out mapping.Vector) bool {
 		product := at[[2]uint64](result.data, i)
 		product[0], product[1] = lo, hi-uint64(x>>63&y)-uint64(y>>63&x)
 	}
-	a.passNulls(out.Ptr, n)
-	b.passNulls(out.Ptr, n)
+	a.passNulls(c.output, n)
+	b.passNulls(c.output, n)
 	return true
 }
 
-//export dorisgo_decimal_divide
-func dorisgo_decimal_divide(info, input, output unsafe.Pointer) {
-	eachDecimal(info, input, output, func(a, b value.Int128, scales [3]int) (v value.Int128, null, ok bool) {
+func decimalDivide(c call) {
+	c.eachDecimal(func(a, b value.Int128, scales [3]int) (v value.Int128, null, ok bool) {
 		if b.Sign() == 0 {
 			return v, true, true
 		}
@@ -86,19 +76,18 @@ func dorisgo_decimal_divide(info, input, output unsafe.Pointer) {
 
 // eachDecimal calls op for the unscaled values of each row. scales are those of
 // the two arguments and of the result.
-func eachDecimal(info, input, output unsafe.Pointer, op func(a, b value.Int128, scales [3]int) (v value.Int128, null, ok bool)) {
-	chunk, out := mapping.DataChunk{Ptr: input}, mapping.Vector{Ptr: output}
-	mapping.VectorEnsureValidityWritable(out)
-	a, b := decimalsOf(mapping.DataChunkGetVector(chunk, 0)), decimalsOf(mapping.DataChunkGetVector(chunk, 1))
-	result := decimalsOf(out)
+func (c call) eachDecimal(op func(a, b value.Int128, scales [3]int) (v value.Int128, null, ok bool)) {
+	mapping.VectorEnsureValidityWritable(c.output)
+	a, b := decimalsOf(mapping.DataChunkGetVector(c.input, 0)), decimalsOf(mapping.DataChunkGetVector(c.input, 1))
+	result := decimalsOf(c.output)
 	scales := [3]int{a.scale, b.scale, result.scale}
-	for i := range int(mapping.DataChunkGetSize(chunk)) {
+	for i := range c.rows {
 		null := a.null(i) || b.null(i)
 		if !null {
 			var v value.Int128
 			var ok bool
 			if v, null, ok = op(a.get(i), b.get(i), scales); !ok {
-				failCall(info, "Arithmetic overflow: a DECIMAL result has more than 38 digits")
+				c.fail("Arithmetic overflow: a DECIMAL result has more than 38 digits")
 				return
 			}
 			*at[[2]uint64](result.data, i) = [2]uint64{v.Lo, uint64(v.Hi)}

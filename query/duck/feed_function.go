@@ -9,7 +9,7 @@ void dorisgo_feed_bind(void *);
 void dorisgo_feed_init(void *);
 void dorisgo_feed_init_thread(void *);
 void dorisgo_feed(void *, void *);
-void dorisgo_feed_release(void *);
+void dorisgo_release(void *);
 */
 import "C"
 
@@ -44,7 +44,7 @@ func registerFeed(c *conn) error {
 	return nil
 }
 
-// hold gives the engine a reference to a Go value, which it ends with dorisgo_feed_release.
+// hold gives the engine a reference to a Go value, which it ends with dorisgo_release.
 func hold(v any) unsafe.Pointer {
 	p := C.malloc(C.size_t(unsafe.Sizeof(cgo.Handle(0))))
 	*(*cgo.Handle)(p) = cgo.NewHandle(v)
@@ -53,8 +53,8 @@ func hold(v any) unsafe.Pointer {
 
 func held(p unsafe.Pointer) any { return (*cgo.Handle)(p).Value() }
 
-//export dorisgo_feed_release
-func dorisgo_feed_release(p unsafe.Pointer) {
+//export dorisgo_release
+func dorisgo_release(p unsafe.Pointer) {
 	if t, ok := held(p).(*feedThread); ok {
 		t.close()
 	}
@@ -84,7 +84,7 @@ func dorisgo_feed_bind(info unsafe.Pointer) {
 		mapping.BindSetError(bind, fmt.Sprintf("relation %q does not exist", name))
 		return
 	}
-	mapping.BindSetBindData(bind, hold(r), C.dorisgo_feed_release)
+	mapping.BindSetBindData(bind, hold(r), C.dorisgo_release)
 	mapping.BindSetCardinality(bind, mapping.IdxT(r.fedRows()), false)
 	for _, col := range r.Columns {
 		t := logicalType(col.Type)
@@ -112,12 +112,12 @@ func dorisgo_feed_init(info unsafe.Pointer) {
 		}
 		mapping.InitSetMaxThreads(start, mapping.IdxT(max(threads, 1)))
 	}
-	mapping.InitSetInitData(start, hold(s), C.dorisgo_feed_release)
+	mapping.InitSetInitData(start, hold(s), C.dorisgo_release)
 }
 
 //export dorisgo_feed_init_thread
 func dorisgo_feed_init_thread(info unsafe.Pointer) {
-	mapping.InitSetInitData(mapping.InitInfo{Ptr: info}, hold(&feedThread{shared: dictionaries{}}), C.dorisgo_feed_release)
+	mapping.InitSetInitData(mapping.InitInfo{Ptr: info}, hold(&feedThread{shared: dictionaries{}}), C.dorisgo_release)
 }
 
 //export dorisgo_feed

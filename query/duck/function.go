@@ -1,27 +1,8 @@
 package duck
 
 /*
-void dorisgo_array_match(void *, void *, void *);
-void dorisgo_floor_instant(void *, void *, void *);
-void dorisgo_floor_time(void *, void *, void *);
-void dorisgo_formatted_moment(void *, void *, void *);
-void dorisgo_in_calendar(void *, void *, void *);
-void dorisgo_instant_like(void *, void *, void *);
-void dorisgo_instant_near(void *, void *, void *);
-void dorisgo_instant_of(void *, void *, void *);
-void dorisgo_is_dead(void *, void *, void *);
-void dorisgo_late_zero(void *, void *, void *);
-void dorisgo_local_time(void *, void *, void *);
-void dorisgo_moment(void *, void *, void *);
-void dorisgo_parse_instant(void *, void *, void *);
-void dorisgo_stable_error(void *, void *, void *);
-void dorisgo_text_match(void *, void *, void *);
-void dorisgo_text_words(void *, void *, void *);
-void dorisgo_variant_bigint(void *, void *, void *);
-void dorisgo_variant_double(void *, void *, void *);
-void dorisgo_variant_match(void *, void *, void *);
-void dorisgo_wrap_sum(void *, void *, void *);
-void dorisgo_zone_offset(void *, void *, void *);
+void dorisgo_scalar(void *, void *, void *);
+void dorisgo_release(void *);
 */
 import "C"
 
@@ -33,20 +14,44 @@ import (
 	"github.com/duckdb/duckdb-go/v2/mapping"
 )
 
-// function is a scalar function of this package, which every instance has. call is a
-// C function, exported from Go, that is handed the arguments' vectors.
+// function is a scalar function of this package, which every instance has.
 type function struct {
 	name   string
 	args   []mapping.Type
 	result mapping.LogicalType
-	call   unsafe.Pointer
+	run    func(call)
 	// options change the function before it is registered.
 	options []func(mapping.ScalarFunction)
+	// db is the handle of the instance that it is registered in.
+	db unsafe.Pointer
+}
+
+// call is what a function is given for one chunk of rows.
+type call struct {
+	db     unsafe.Pointer
+	info   mapping.FunctionInfo
+	input  mapping.DataChunk
+	output mapping.Vector
+	rows   int
+}
+
+func (c call) arg(i int) vector { return vectorOf(c.input, i) }
+
+// fail fails the query that has called the function.
+func (c call) fail(message string) { mapping.ScalarFunctionSetError(c.info, message) }
+
+// dorisgo_scalar is the engine's way into all functions.
+//
+//export dorisgo_scalar
+func dorisgo_scalar(info, input, output unsafe.Pointer) {
+	caller, chunk := mapping.FunctionInfo{Ptr: info}, mapping.DataChunk{Ptr: input}
+	f := held(mapping.ScalarFunctionGetExtraInfo(caller)).(*function)
+	f.run(call{db: f.db, info: caller, input: chunk, output: mapping.Vector{Ptr: output}, rows: int(mapping.DataChunkGetSize(chunk))})
 }
 
 // scalar describes a function whose result has a type without parameters.
-func scalar(name string, call unsafe.Pointer, result mapping.Type, args ...mapping.Type) function {
-	return function{name: name, call: call, args: args, result: mapping.CreateLogicalType(result)}
+func scalar(name string, run func(call), result mapping.Type, args ...mapping.Type) function {
+	return function{name: name, run: run, args: args, result: mapping.CreateLogicalType(result)}
 }
 
 func (f function) with(options ...func(mapping.ScalarFunction)) function {
@@ -58,42 +63,37 @@ func (f function) with(options ...func(mapping.ScalarFunction)) function {
 var ownNulls = mapping.ScalarFunctionSetSpecialHandling
 
 // ofTexts describes a function of so many texts, with ownNulls.
-func ofTexts(name string, args int, result mapping.Type, call unsafe.Pointer) function {
-	return scalar(name, call, result, slices.Repeat([]mapping.Type{mapping.TypeVarchar}, args)...).with(ownNulls)
-}
-
-// failCall fails the query that has called a function.
-func failCall(info unsafe.Pointer, message string) {
-	mapping.ScalarFunctionSetError(mapping.FunctionInfo{Ptr: info}, message)
+func ofTexts(name string, args int, result mapping.Type, run func(call)) function {
+	return scalar(name, run, result, slices.Repeat([]mapping.Type{mapping.TypeVarchar}, args)...).with(ownNulls)
 }
 
 // otherFunctions are neither decimalFunctions nor textFunctions. Each is described where it is defined.
 func otherFunctions() []function {
 	const timestamp, zone, bigint, huge = mapping.TypeTimestamp, mapping.TypeVarchar, mapping.TypeBigInt, mapping.TypeHugeInt
 	return []function{
-		ofTexts("text_match", 4, mapping.TypeBoolean, C.dorisgo_text_match),
-		ofTexts("array_match", 4, mapping.TypeBoolean, C.dorisgo_array_match),
-		ofTexts("variant_match", 4, mapping.TypeBoolean, C.dorisgo_variant_match),
-		ofTexts("text_words", 2, mapping.TypeVarchar, C.dorisgo_text_words),
-		ofTexts("variant_bigint", 1, bigint, C.dorisgo_variant_bigint),
-		ofTexts("variant_double", 1, mapping.TypeDouble, C.dorisgo_variant_double),
-		ofTexts("moment", 2, timestamp, C.dorisgo_moment).with(bindConnection),
-		ofTexts("formatted_moment", 2, timestamp, C.dorisgo_formatted_moment).with(bindConnection),
-		ofTexts("parse_instant", 2, timestamp, C.dorisgo_parse_instant).with(bindConnection),
-		scalar("local_time", C.dorisgo_local_time, timestamp, timestamp, zone),
-		scalar("instant_of", C.dorisgo_instant_of, timestamp, timestamp, zone),
-		scalar("instant_near", C.dorisgo_instant_near, timestamp, timestamp, zone, timestamp),
-		scalar("instant_like", C.dorisgo_instant_like, timestamp, timestamp, zone, timestamp),
-		scalar("floor_instant", C.dorisgo_floor_instant, timestamp, timestamp, zone, bigint),
-		scalar("floor_time", C.dorisgo_floor_time, timestamp, timestamp, mapping.TypeInteger),
-		scalar("zone_offset", C.dorisgo_zone_offset, bigint, bigint, zone, mapping.TypeBoolean),
-		scalar("in_calendar", C.dorisgo_in_calendar, timestamp, timestamp).with(ownNulls),
-		scalar("wrap_sum", C.dorisgo_wrap_sum, huge, huge, huge, huge, huge),
-		scalar("is_dead", C.dorisgo_is_dead, mapping.TypeUTinyInt, mapping.TypeUInteger, bigint).with(bindConnection),
+		ofTexts("text_match", 4, mapping.TypeBoolean, textMatch),
+		ofTexts("array_match", 4, mapping.TypeBoolean, arrayMatch),
+		ofTexts("variant_match", 4, mapping.TypeBoolean, variantMatch),
+		ofTexts("text_words", 2, mapping.TypeVarchar, textWords),
+		ofTexts("variant_bigint", 1, bigint, byWord(variantInteger)),
+		ofTexts("variant_double", 1, mapping.TypeDouble, byWord(variantDoubleBits)),
+		ofTexts("moment", 2, timestamp, parseMoment).with(bindConnection),
+		ofTexts("formatted_moment", 2, timestamp, momentByFormat).with(bindConnection),
+		ofTexts("parse_instant", 2, timestamp, parseInstant).with(bindConnection),
+		scalar("local_time", localTime, timestamp, timestamp, zone),
+		scalar("instant_of", instantOf, timestamp, timestamp, zone),
+		scalar("instant_near", instantNear, timestamp, timestamp, zone, timestamp),
+		scalar("instant_like", instantLike, timestamp, timestamp, zone, timestamp),
+		scalar("floor_instant", floorInstant, timestamp, timestamp, zone, bigint),
+		scalar("floor_time", floorTime, timestamp, timestamp, mapping.TypeInteger),
+		scalar("zone_offset", zoneOffset, bigint, bigint, zone, mapping.TypeBoolean),
+		scalar("in_calendar", inCalendar, timestamp, timestamp).with(ownNulls),
+		scalar("wrap_sum", wrapSum, huge, huge, huge, huge, huge),
+		scalar("is_dead", isDead, mapping.TypeUTinyInt, mapping.TypeUInteger, bigint).with(bindConnection),
 		drawFunction("seeded_random").with(mapping.ScalarFunctionSetVolatile),
 		drawFunction("stable_random"),
-		scalar("stable_error", C.dorisgo_stable_error, mapping.TypeSQLNull, mapping.TypeVarchar),
-		scalar("late_zero", C.dorisgo_late_zero, bigint, mapping.TypeAny).with(ownNulls),
+		scalar("stable_error", stableError, mapping.TypeSQLNull, mapping.TypeVarchar),
+		scalar("late_zero", lateZero, bigint, mapping.TypeAny).with(ownNulls),
 	}
 }
 
@@ -125,8 +125,9 @@ func (f *function) register(c *conn) error {
 	}
 	mapping.ScalarFunctionSetReturnType(s, f.result)
 	mapping.DestroyLogicalType(&f.result)
-	mapping.ScalarFunctionSetFunction(s, f.call)
-	mapping.ScalarFunctionSetExtraInfo(s, c.in.db.Ptr, nil) // for callerOf
+	f.db = c.in.db.Ptr
+	mapping.ScalarFunctionSetFunction(s, C.dorisgo_scalar)
+	mapping.ScalarFunctionSetExtraInfo(s, hold(f), C.dorisgo_release)
 	for _, change := range f.options {
 		change(s)
 	}

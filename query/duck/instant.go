@@ -1,7 +1,5 @@
 package duck
 
-import "C"
-
 import (
 	"unsafe"
 
@@ -14,21 +12,18 @@ import (
 // DuckDB's own conversions take each value apart, which is far slower.
 
 // words is an argument whose values have 8 bytes.
-func words(input unsafe.Pointer, arg int) []int64 {
-	chunk := mapping.DataChunk{Ptr: input}
-	return unsafe.Slice((*int64)(vectorOf(chunk, arg).data), mapping.DataChunkGetSize(chunk))
-}
+func (c call) words(arg int) []int64 { return unsafe.Slice((*int64)(c.arg(arg).data), c.rows) }
 
 // copyWords copies the first argument to the result, and returns that to be changed in place. The
 // slot of a NULL repeats the value before it, since a stray one would make a clock seek.
-func copyWords(input, output unsafe.Pointer) []int64 {
-	in, from, out := vectorOf(mapping.DataChunk{Ptr: input}, 0), words(input, 0), mapping.Vector{Ptr: output}
-	to := unsafe.Slice((*int64)(mapping.VectorGetData(out)), len(from))
+func (c call) copyWords() []int64 {
+	in, from := c.arg(0), c.words(0)
+	to := unsafe.Slice((*int64)(mapping.VectorGetData(c.output)), len(from))
 	copy(to, from)
 	if in.valid == nil {
 		return to
 	}
-	in.passNulls(output, len(to))
+	in.passNulls(c.output, len(to))
 	last := int64(0)
 	for i := range to {
 		if in.null(i) {
@@ -39,54 +34,49 @@ func copyWords(input, output unsafe.Pointer) []int64 {
 	return to
 }
 
-// clockOf returns a clock for the time zone that a function's second argument names. An unknown name fails the query.
-func clockOf(info, input unsafe.Pointer) (c value.Clock) {
-	zone, ok := sharedArgument(input)
+// clock returns a clock for the time zone that a function's second argument names. An unknown name fails the query.
+func (c call) clock() value.Clock {
+	zone, ok := c.sharedArgument()
 	if !ok {
-		return c
+		return value.Clock{}
 	}
 	loc, err := location(zone)
 	if err != nil {
-		failCall(info, err.Error())
+		c.fail(err.Error())
 	}
 	return value.Clock{Zone: loc}
 }
 
-//export dorisgo_local_time
-func dorisgo_local_time(info, input, output unsafe.Pointer) {
-	clock, times := clockOf(info, input), copyWords(input, output)
+func localTime(c call) {
+	clock, times := c.clock(), c.copyWords()
 	for i, at := range times {
 		times[i] = value.ClampDateTime(at + clock.Offset(at)) // Clock.Local, which is not inlined
 	}
 }
 
-//export dorisgo_instant_of
-func dorisgo_instant_of(info, input, output unsafe.Pointer) {
-	clock, times := clockOf(info, input), copyWords(input, output)
+func instantOf(c call) {
+	clock, times := c.clock(), c.copyWords()
 	for i, local := range times {
 		times[i] = value.ClampDateTime(clock.Instant(local))
 	}
 }
 
-//export dorisgo_instant_near
-func dorisgo_instant_near(info, input, output unsafe.Pointer) {
-	clock, times := clockOf(info, input), copyWords(input, output)
-	for i, other := range words(input, 2) {
+func instantNear(c call) {
+	clock, times := c.clock(), c.copyWords()
+	for i, other := range c.words(2) {
 		times[i] = value.ClampDateTime(clock.Near(times[i], other))
 	}
 }
 
-//export dorisgo_instant_like
-func dorisgo_instant_like(info, input, output unsafe.Pointer) {
-	clock, times := clockOf(info, input), copyWords(input, output)
-	for i, other := range words(input, 2) {
+func instantLike(c call) {
+	clock, times := c.clock(), c.copyWords()
+	for i, other := range c.words(2) {
 		times[i] = value.ClampDateTime(clock.Like(times[i], other))
 	}
 }
 
-//export dorisgo_floor_instant
-func dorisgo_floor_instant(info, input, output unsafe.Pointer) {
-	clock, times, seconds := clockOf(info, input), copyWords(input, output), words(input, 2)
+func floorInstant(c call) {
+	clock, times, seconds := c.clock(), c.copyWords(), c.words(2)
 	var start, from, to int64
 	for i, at := range times {
 		if uint64(at-from) >= uint64(to-from) {

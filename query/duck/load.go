@@ -112,7 +112,7 @@ func fillVector(vec mapping.Vector, pins *runtime.Pinner, src *block.Column, fro
 	if src.NullCount() == 0 {
 		return
 	}
-	out := writable(vec.Ptr)
+	out := writable(vec)
 	for i := range n {
 		if src.IsNull(from + i) {
 			out.setNull(i)

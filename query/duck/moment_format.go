@@ -1,12 +1,9 @@
 package duck
 
-import "C"
-
 import (
 	"bytes"
 	"regexp"
 	"time"
-	"unsafe"
 
 	"dorisgo/value"
 )
@@ -14,11 +11,9 @@ import (
 // formatted_moment(text, format) is str_to_date: the TIMESTAMP that a text means by a format of
 // MySQL, or NULL. The format is the same in all rows. The engine's strptime wants all of the text
 // and all of the format, and puts the year 69 into another century.
-//
-//export dorisgo_formatted_moment
-func dorisgo_formatted_moment(_, input, output unsafe.Pointer) {
-	if format, ok := sharedArgument(input); ok {
-		eachWord(input, output, func(text []byte) (int64, bool) { return formattedMoment(text, format) })
+func momentByFormat(c call) {
+	if format, ok := c.sharedArgument(); ok {
+		c.eachWord(func(text []byte) (int64, bool) { return formattedMoment(text, format) })
 	}
 }
 

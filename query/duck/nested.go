@@ -1,14 +1,11 @@
 package duck
 
-import "C"
-
 import (
 	"bytes"
 	"errors"
 	"fmt"
 	"strconv"
 	"time"
-	"unsafe"
 
 	"github.com/duckdb/duckdb-go/v2/mapping"
 
@@ -51,11 +48,9 @@ func eachToken(text, part []byte, yield func(token []byte) bool) bool {
 }
 
 // nested_tokens(value, part) has each token after a line feed, which no token contains.
-//
-//export dorisgo_nested_tokens
-func dorisgo_nested_tokens(info, input, output unsafe.Pointer) {
+func nestedTokens(c call) {
 	var out []byte
-	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
+	c.eachBytes(func(a [][]byte) ([]byte, bool) {
 		out = out[:0]
 		ok := eachToken(a[0], a[1], func(token []byte) bool {
 			out = append(append(out, '\n'), token...)
@@ -66,10 +61,10 @@ func dorisgo_nested_tokens(info, input, output unsafe.Pointer) {
 }
 
 // listFunction is one of a nested value and a part of it, which gives a list.
-func listFunction(name string, of mapping.Type, call unsafe.Pointer) function {
+func listFunction(name string, of mapping.Type, run func(call)) function {
 	member := mapping.CreateLogicalType(of)
 	defer mapping.DestroyLogicalType(&member)
-	f := function{name: name, call: call, args: []mapping.Type{mapping.TypeVarchar, mapping.TypeVarchar}, result: mapping.CreateListType(member)}
+	f := function{name: name, run: run, args: []mapping.Type{mapping.TypeVarchar, mapping.TypeVarchar}, result: mapping.CreateListType(member)}
 	return f.with(ownNulls)
 }
 
@@ -77,20 +72,16 @@ func listFunction(name string, of mapping.Type, call unsafe.Pointer) function {
 type listEntry struct{ offset, length uint64 }
 
 // nested_list(value, part) is the list of the tokens.
-//
-//export dorisgo_nested_list
-func dorisgo_nested_list(info, input, output unsafe.Pointer) {
-	eachList(info, input, output, func(members *textBatch, i int, token []byte) bool {
+func nestedList(c call) {
+	c.eachList(func(members *textBatch, i int, token []byte) bool {
 		members.add(i, token)
 		return true
 	})
 }
 
 // nested_integers(value, part) is the list of the tokens that are BIGINTs, and so leaves out NULLs.
-//
-//export dorisgo_nested_integers
-func dorisgo_nested_integers(info, input, output unsafe.Pointer) {
-	eachList(info, input, output, func(members *textBatch, i int, token []byte) bool {
+func nestedIntegers(c call) {
+	c.eachList(func(members *textBatch, i int, token []byte) bool {
 		if string(token) == "null" { // an error would take long
 			return false
 		}
@@ -101,8 +92,8 @@ func dorisgo_nested_integers(info, input, output unsafe.Pointer) {
 }
 
 // eachList makes a list of each row's tokens. put writes a member of the vector, and reports whether it has.
-func eachList(info, input, output unsafe.Pointer, put func(members *textBatch, i int, token []byte) bool) {
-	lists := mapping.Vector{Ptr: output}
+func (c call) eachList(put func(members *textBatch, i int, token []byte) bool) {
+	lists := c.output
 	entries := mapping.VectorGetData(lists)
 	members := newTextBatch(mapping.ListVectorGetChild(lists))
 	size, room := 0, 0
@@ -116,23 +107,21 @@ func eachList(info, input, output unsafe.Pointer, put func(members *textBatch, i
 		}
 		return !members.failed
 	}
-	eachRow(input, output, func(row int, a [][]byte) bool {
+	c.eachRow(func(row int, a [][]byte) bool {
 		first := size
 		ok := eachToken(a[0], a[1], add)
 		*at[listEntry](entries, row) = listEntry{uint64(first), uint64(size - first)}
 		return ok
 	})
 	members.resize(lists, size)
-	members.finish(info)
+	members.finish(c)
 }
 
 // nested_at(value, digits) is the token of a value by its position, from 1 or from -1 at the end.
-//
-//export dorisgo_nested_at
-func dorisgo_nested_at(info, input, output unsafe.Pointer) {
+func nestedAt(c call) {
 	var digits []byte // mostly the same in all rows
 	var position int64
-	eachBytes(info, input, output, func(a [][]byte) (found []byte, ok bool) {
+	c.eachBytes(func(a [][]byte) (found []byte, ok bool) {
 		if !bytes.Equal(digits, a[1]) {
 			digits = a[1]
 			position = integerOf(digits)
@@ -156,26 +145,20 @@ func dorisgo_nested_at(info, input, output unsafe.Pointer) {
 }
 
 // nested_get(map, key) is the token of the value whose key is a token.
-//
-//export dorisgo_nested_get
-func dorisgo_nested_get(info, input, output unsafe.Pointer) {
-	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
-		e := value.NewEntries(value.Map, a[0])
-		for e.Next() {
-			if bytes.Equal(e.Key, a[1]) {
-				return e.Value, true
-			}
+func nestedGet(a [][]byte) ([]byte, bool) {
+	e := value.NewEntries(value.Map, a[0])
+	for e.Next() {
+		if bytes.Equal(e.Key, a[1]) {
+			return e.Value, true
 		}
-		return nil, false
-	})
+	}
+	return nil, false
 }
 
 // nested_find(value, part, token) has the digits of the first position of a token, or is NULL.
-//
-//export dorisgo_nested_find
-func dorisgo_nested_find(info, input, output unsafe.Pointer) {
+func nestedFind(c call) {
 	var digits []byte
-	eachBytes(info, input, output, func(a [][]byte) (_ []byte, found bool) {
+	c.eachBytes(func(a [][]byte) (_ []byte, found bool) {
 		if !bytes.Contains(a[0], a[2]) {
 			return nil, false
 		}
@@ -191,33 +174,23 @@ func dorisgo_nested_find(info, input, output unsafe.Pointer) {
 }
 
 // nested_plain(token) is the text that a canonical token stands for.
-//
-//export dorisgo_nested_plain
-func dorisgo_nested_plain(info, input, output unsafe.Pointer) {
-	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) { return value.Unquote(a[0]), !value.IsNullToken(a[0]) })
-}
+func nestedPlain(a [][]byte) ([]byte, bool) { return value.Unquote(a[0]), !value.IsNullToken(a[0]) }
 
 // nested_token(text, member, zone) is the canonical token of a text as a value of a type,
 // which is named as the element of an ARRAY: "int", "map<text,date>". Members that do not
 // convert are null. A value that grows too long fails the query.
-//
-//export dorisgo_nested_token
-func dorisgo_nested_token(info, input, output unsafe.Pointer) { nestedToken(info, input, output, true) }
+func nestedToken(c call) { c.eachConverted(true) }
 
 // nested_by_name is nested_token for a document, whose keys never go by their position.
-//
-//export dorisgo_nested_by_name
-func dorisgo_nested_by_name(info, input, output unsafe.Pointer) {
-	nestedToken(info, input, output, false)
-}
+func nestedByName(c call) { c.eachConverted(false) }
 
-func nestedToken(info, input, output unsafe.Pointer, byPosition bool) {
+func (c call) eachConverted(byPosition bool) {
 	// The type and the zone are the same in all rows.
 	var shape *value.Shape
 	var loc *time.Location
 	var failed error
 	var token []byte
-	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
+	c.eachBytes(func(a [][]byte) ([]byte, bool) {
 		if shape == nil && failed == nil {
 			members := value.Type{Kind: value.Array, Of: string(a[1])}.Members()
 			if loc, failed = location(string(a[2])); len(members) == 1 {
@@ -237,17 +210,15 @@ func nestedToken(info, input, output unsafe.Pointer, byPosition bool) {
 		return token, err == nil
 	})
 	if failed != nil {
-		failCall(info, failed.Error())
+		c.fail(failed.Error())
 	}
 }
 
 // nested_json(value, member) is a canonical text as compact JSON. Its type is named as for
 // nested_token.
-//
-//export dorisgo_nested_json
-func dorisgo_nested_json(info, input, output unsafe.Pointer) {
+func nestedJSON(c call) {
 	var write value.JSONWriter // the type is the same in all rows
-	eachText(info, input, output, func(a []string) (string, bool) {
+	c.eachText(func(a []string) (string, bool) {
 		if write == nil {
 			write = value.JSONWriterOf(value.Type{Kind: value.Array, Of: a[1]})
 		}
@@ -257,14 +228,10 @@ func dorisgo_nested_json(info, input, output unsafe.Pointer) {
 }
 
 // time_micros(text, scale) has the digits of the microseconds of a TIME(scale).
-//
-//export dorisgo_time_micros
-func dorisgo_time_micros(info, input, output unsafe.Pointer) {
-	eachText(info, input, output, func(a []string) (string, bool) {
-		scale, _ := strconv.ParseUint(a[1], 10, 8)
-		micros, err := value.ParseTime([]byte(a[0]), min(uint8(scale), value.MaxDateTimeScale))
-		return strconv.FormatInt(micros, 10), err == nil
-	})
+func timeMicros(a []string) (string, bool) {
+	scale, _ := strconv.ParseUint(a[1], 10, 8)
+	micros, err := value.ParseTime([]byte(a[0]), min(uint8(scale), value.MaxDateTimeScale))
+	return strconv.FormatInt(micros, 10), err == nil
 }
 
 // engineText is the text of a value that the engine casts to the EngineName of t.

@@ -1,23 +1,18 @@
 package duck
 
-import "C"
-
 import (
 	"bytes"
 	"math"
 	"strconv"
-	"unsafe"
 
 	"dorisgo/value"
 )
 
 // number_key(text) is a text that sorts as the number does that its argument spells, however
 // many digits that has. It is NULL for an argument that spells none.
-//
-//export dorisgo_number_key
-func dorisgo_number_key(info, input, output unsafe.Pointer) {
+func keyOfNumber(c call) {
 	var key []byte
-	eachBytes(info, input, output, func(a [][]byte) (_ []byte, ok bool) {
+	c.eachBytes(func(a [][]byte) (_ []byte, ok bool) {
 		key, ok = appendNumberKey(key[:0], a[0])
 		return key, ok
 	})

@@ -4,7 +4,6 @@ package duck
 #include <stdlib.h>
 
 void dorisgo_free(void *);
-void dorisgo_random(void *, void *, void *);
 void dorisgo_random_bind(void *);
 void *dorisgo_random_start(void *);
 */
@@ -27,7 +26,7 @@ func countsRows(sql string) bool { return strings.Contains(sql, "_random(") }
 
 func drawFunction(name string) function {
 	bind := func(f mapping.ScalarFunction) { mapping.ScalarFunctionSetBind(f, C.dorisgo_random_bind) }
-	return scalar(name, C.dorisgo_random, mapping.TypeDouble, mapping.TypeBigInt).with(bind)
+	return scalar(name, drawRandom, mapping.TypeDouble, mapping.TypeBigInt).with(bind)
 }
 
 // dorisgo_free is a destructor for DuckDB to call. A pointer to free itself would have cgo declare it
@@ -49,14 +48,12 @@ func dorisgo_random_bind(info unsafe.Pointer) {
 //export dorisgo_random_start
 func dorisgo_random_start(unsafe.Pointer) unsafe.Pointer { return C.calloc(1, 8) }
 
-//export dorisgo_random
-func dorisgo_random(info, input, output unsafe.Pointer) {
-	rows := (*atomic.Uint64)(mapping.ScalarFunctionGetBindData(mapping.FunctionInfo{Ptr: info}))
-	chunk := mapping.DataChunk{Ptr: input}
-	n := uint64(mapping.DataChunkGetSize(chunk))
+func drawRandom(c call) {
+	rows := (*atomic.Uint64)(mapping.ScalarFunctionGetBindData(c.info))
+	n := uint64(c.rows)
 	from := rows.Add(n) - n
-	seeds, out := mapping.VectorGetData(mapping.DataChunkGetVector(chunk, 0)), mapping.VectorGetData(mapping.Vector{Ptr: output})
-	for i := range int(n) {
+	seeds, out := c.arg(0).data, mapping.VectorGetData(c.output)
+	for i := range c.rows {
 		// SplitMix64: mixing numbers that are the same distance apart.
 		x := mix(uint64(*at[int64](seeds, i))) + (from+uint64(i)+1)*0x9e3779b97f4a7c15
 		*at[float64](out, i) = float64(mix(x)>>11) / (1 << 53)

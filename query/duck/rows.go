@@ -272,16 +272,16 @@ func readable(vec mapping.Vector) vector {
 }
 
 // writable is a result that may get NULLs.
-func writable(output unsafe.Pointer) vector {
-	mapping.VectorEnsureValidityWritable(mapping.Vector{Ptr: output})
-	return readable(mapping.Vector{Ptr: output})
+func writable(output mapping.Vector) vector {
+	mapping.VectorEnsureValidityWritable(output)
+	return readable(output)
 }
 
 // setNull needs a vector that is writable.
 func (v vector) setNull(i int) { *at[uint64](v.valid, i/64) &^= 1 << (i % 64) }
 
 // passNulls gives a result the NULLs among the first n values.
-func (v vector) passNulls(output unsafe.Pointer, n int) {
+func (v vector) passNulls(output mapping.Vector, n int) {
 	if v.valid == nil {
 		return
 	}

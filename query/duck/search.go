@@ -1,15 +1,10 @@
 package duck
 
-import "C"
-
 import (
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
-	"unsafe"
-
-	"github.com/duckdb/duckdb-go/v2/mapping"
 
 	"dorisgo/internal/fulltext"
 	"dorisgo/value"
@@ -20,14 +15,10 @@ import (
 // VARIANT, and text_words(text, analyzer) an ARRAY of words. Modes and analyzers are package fulltext's,
 // and the same in all rows.
 
-//export dorisgo_text_match
-func dorisgo_text_match(info, input, output unsafe.Pointer) {
-	eachMatch(info, input, output, (*fulltext.Query).Matches)
-}
+func textMatch(c call) { c.eachMatch((*fulltext.Query).Matches) }
 
-//export dorisgo_array_match
-func dorisgo_array_match(info, input, output unsafe.Pointer) {
-	eachMatch(info, input, output, func(q *fulltext.Query, array []byte) bool {
+func arrayMatch(c call) {
+	c.eachMatch(func(q *fulltext.Query, array []byte) bool {
 		return q.MatchesTogether(func(yield func([]byte) bool) {
 			for e := value.NewEntries(value.Array, array); e.Next(); {
 				if !value.IsNullToken(e.Value) && !yield(value.Unquote(e.Value)) {
@@ -38,9 +29,8 @@ func dorisgo_array_match(info, input, output unsafe.Pointer) {
 	})
 }
 
-//export dorisgo_variant_match
-func dorisgo_variant_match(info, input, output unsafe.Pointer) {
-	eachMatch(info, input, output, func(q *fulltext.Query, v []byte) bool {
+func variantMatch(c call) {
+	c.eachMatch(func(q *fulltext.Query, v []byte) bool {
 		if !value.BeginsDocument(v) {
 			return q.Matches(value.Unquote(v))
 		}
@@ -67,12 +57,12 @@ func yieldScalars(v []byte, yield func([]byte) bool) bool {
 }
 
 // eachMatch asks matches about the rows in which neither the text nor the query is NULL.
-func eachMatch(info, input, output unsafe.Pointer, matches func(*fulltext.Query, []byte) bool) {
-	chunk, out := mapping.DataChunk{Ptr: input}, writable(output)
-	texts, queries, modes, analyzers := vectorOf(chunk, 0), vectorOf(chunk, 1), vectorOf(chunk, 2), vectorOf(chunk, 3)
+func (c call) eachMatch(matches func(*fulltext.Query, []byte) bool) {
+	out := writable(c.output)
+	texts, queries, modes, analyzers := c.arg(0), c.arg(1), c.arg(2), c.arg(3)
 	var s *search
 	defer func() { s.release() }()
-	for i := range int(mapping.DataChunkGetSize(chunk)) {
+	for i := range c.rows {
 		if texts.null(i) || queries.null(i) {
 			out.setNull(i)
 			continue
@@ -80,7 +70,7 @@ func eachMatch(info, input, output unsafe.Pointer, matches func(*fulltext.Query,
 		if text := bytesAt(queries.data, i); s == nil || s.text != string(text) {
 			var err error
 			if s, err = newSearch(searchKey{string(text), string(bytesAt(modes.data, i)), string(bytesAt(analyzers.data, i))}); err != nil {
-				failCall(info, err.Error())
+				c.fail(err.Error())
 				return
 			}
 		}
@@ -153,11 +143,10 @@ func (s *search) release() {
 	idle.all = append(slices.Delete(idle.all, 0, max(0, len(idle.all)+1-maxIdleSearches)), s)
 }
 
-//export dorisgo_text_words
-func dorisgo_text_words(info, input, output unsafe.Pointer) {
+func textWords(c call) {
 	var s fulltext.Splitter
 	var failed error
-	eachText(info, input, output, func(a []string) (string, bool) {
+	c.eachText(func(a []string) (string, bool) {
 		if s.Parser == "" {
 			s.Analyzer, failed = fulltext.ParseAnalyzer(a[1])
 		}
@@ -174,6 +163,6 @@ func dorisgo_text_words(info, input, output unsafe.Pointer) {
 		return string(append(array, ']')), failed == nil
 	})
 	if failed != nil {
-		failCall(info, failed.Error())
+		c.fail(failed.Error())
 	}
 }

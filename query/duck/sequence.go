@@ -1,7 +1,5 @@
 package duck
 
-import "C"
-
 import (
 	"bytes"
 	"cmp"
@@ -13,7 +11,6 @@ import (
 	"slices"
 	"sort"
 	"strconv"
-	"unsafe"
 )
 
 // These functions carry a state along a sequence, which the engine's lambdas cannot do in linear time.
@@ -33,62 +30,54 @@ func closeList(list []byte) []byte { return append(bytes.TrimSuffix(list, []byte
 
 // array_cum_sum(list, scale) is the list of running sums, which are NULL before the first number.
 // The scale is empty for DOUBLEs.
-//
-//export dorisgo_array_cum_sum
-func dorisgo_array_cum_sum(info, input, output unsafe.Pointer) {
-	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
-		var exact, term big.Rat
-		out, sum, double := []byte("["), "NULL", 0.0
-		for x := range listed(a[0]) {
-			switch {
-			case string(x) == "NULL":
-			case len(a[1]) > 0:
-				term.SetString(string(x))
-				sum = exact.Add(&exact, &term).FloatString(int(integerOf(a[1])))
-			default:
-				f, err := strconv.ParseFloat(string(x), 64)
-				if err != nil { // -nan
-					f = math.NaN()
-				}
-				double += f
-				sum = strconv.FormatFloat(double, 'g', -1, 64)
+func arrayCumSum(a [][]byte) ([]byte, bool) {
+	var exact, term big.Rat
+	out, sum, double := []byte("["), "NULL", 0.0
+	for x := range listed(a[0]) {
+		switch {
+		case string(x) == "NULL":
+		case len(a[1]) > 0:
+			term.SetString(string(x))
+			sum = exact.Add(&exact, &term).FloatString(int(integerOf(a[1])))
+		default:
+			f, err := strconv.ParseFloat(string(x), 64)
+			if err != nil { // -nan
+				f = math.NaN()
 			}
-			out = append(append(out, sum...), ',')
+			double += f
+			sum = strconv.FormatFloat(double, 'g', -1, 64)
 		}
-		return closeList(out), true
-	})
+		out = append(append(out, sum...), ',')
+	}
+	return closeList(out), true
 }
 
 // histogram_buckets(ends, n) takes the number of rows up to each distinct value. For each of up to n buckets it lists
 // the rows before it, the rows through it, and its values. The fullest bucket of several values is as small as possible.
-//
-//export dorisgo_histogram_buckets
-func dorisgo_histogram_buckets(info, input, output unsafe.Pointer) {
-	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
-		ends := []int{0}
-		for x := range listed(a[0]) {
-			ends = append(ends, int(integerOf(x)))
-		}
-		values := len(ends) - 1
-		n := min(int(integerOf(a[1])), values)
-		// fill is where bucket i ends. It has at least one value, and leaves one for each later bucket.
-		fill := func(i, from, height int) int {
-			return min(max(sort.SearchInts(ends, ends[from]+height+1)-1, from+1), values-(n-1-i))
-		}
-		height := sort.Search(ends[values], func(height int) bool {
-			at := 0
-			for i := range n {
-				at = fill(i, at, height)
-			}
-			return at == values
-		})
-		out, from := []byte("["), 0
+func histogramBuckets(a [][]byte) ([]byte, bool) {
+	ends := []int{0}
+	for x := range listed(a[0]) {
+		ends = append(ends, int(integerOf(x)))
+	}
+	values := len(ends) - 1
+	n := min(int(integerOf(a[1])), values)
+	// fill is where bucket i ends. It has at least one value, and leaves one for each later bucket.
+	fill := func(i, from, height int) int {
+		return min(max(sort.SearchInts(ends, ends[from]+height+1)-1, from+1), values-(n-1-i))
+	}
+	height := sort.Search(ends[values], func(height int) bool {
+		at := 0
 		for i := range n {
-			to := fill(i, from, height)
-			out, from = fmt.Appendf(out, "[%d,%d,%d],", ends[from], ends[to], to-from), to
+			at = fill(i, at, height)
 		}
-		return closeList(out), true
+		return at == values
 	})
+	out, from := []byte("["), 0
+	for i := range n {
+		to := fill(i, from, height)
+		out, from = fmt.Appendf(out, "[%d,%d,%d],", ends[from], ends[to], to-from), to
+	}
+	return closeList(out), true
 }
 
 // event is a row of a funnel: its time in microseconds, and a bit for each step that it can be.
@@ -109,13 +98,9 @@ func eventsOf(text []byte) []event {
 }
 
 // window_funnel(seconds, mode, events) is the length of the longest chain among events.
-//
-//export dorisgo_window_funnel
-func dorisgo_window_funnel(info, input, output unsafe.Pointer) {
-	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
-		const forever = 1 << 40 // seconds; longer than the calendar
-		return strconv.AppendInt(nil, int64(longestChain(eventsOf(a[2]), min(max(integerOf(a[0]), -1), forever)*1e6, string(a[1]))), 10), true
-	})
+func windowFunnel(a [][]byte) ([]byte, bool) {
+	const forever = 1 << 40 // seconds; longer than the calendar
+	return strconv.AppendInt(nil, int64(longestChain(eventsOf(a[2]), min(max(integerOf(a[0]), -1), forever)*1e6, string(a[1]))), 10), true
 }
 
 // longestChain follows all chains at once. Those of one length fare alike, so only the latest deadline among them matters.
@@ -151,11 +136,9 @@ func longestChain(events []event, window int64, mode string) (longest int) {
 type step struct{ mask, reach, least, most int64 }
 
 // sequence_count(steps, events) counts the chains that take the steps and do not overlap. It gets four numbers for each step.
-//
-//export dorisgo_sequence_count
-func dorisgo_sequence_count(info, input, output unsafe.Pointer) {
+func sequenceCount(c call) {
 	var steps []step // the same in all rows
-	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
+	c.eachBytes(func(a [][]byte) ([]byte, bool) {
 		if steps == nil {
 			for n := range slices.Chunk(bytes.Fields(a[0]), 4) {
 				steps = append(steps, step{integerOf(n[0]), integerOf(n[1]), integerOf(n[2]), integerOf(n[3])})

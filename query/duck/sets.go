@@ -1,7 +1,5 @@
 package duck
 
-import "C"
-
 import (
 	"bytes"
 	"cmp"
@@ -14,25 +12,23 @@ import (
 )
 
 // set_call(name, a, b, c) calls one of sets.Makers or setFunctions. The name is constant, and all values are texts.
-//
-//export dorisgo_set_call
-func dorisgo_set_call(info, input, output unsafe.Pointer) {
-	var c setCall
+func callOnSets(c call) {
+	var s setCall
 	var f func(*setCall) []byte
-	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
+	c.eachBytes(func(a [][]byte) ([]byte, bool) {
 		if f == nil {
 			f = setFunction(string(a[0]))
 		}
-		if c.err != nil {
+		if s.err != nil {
 			return nil, false
 		}
-		c.args = a[1:]
-		result := f(&c)
-		c.out = result[:0]
+		s.args = a[1:]
+		result := f(&s)
+		s.out = result[:0]
 		return result, result != nil
 	})
-	if c.err != nil {
-		failCall(info, "cannot use a BITMAP or HLL: "+c.err.Error())
+	if s.err != nil {
+		c.fail("cannot use a BITMAP or HLL: " + s.err.Error())
 	}
 }
 

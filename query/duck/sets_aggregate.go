@@ -197,7 +197,7 @@ func dorisgo_set_combine(info, sources, targets unsafe.Pointer, count C.uint64_t
 
 //export dorisgo_set_finalize
 func dorisgo_set_finalize(info, states, result unsafe.Pointer, count, offset C.uint64_t) {
-	out := writable(result)
+	out := writable(mapping.Vector{Ptr: result})
 	var text []byte
 	for i := range int(count) {
 		row := int(offset) + i

@@ -43,14 +43,14 @@ func (c *conn) key() connKey {
 	return connKey{c.in.db.Ptr, mapping.ClientContextGetConnectionId(client)}
 }
 
-// bindConnection is the option of a function that calls callerOf.
+// bindConnection is the option of a function that asks for its caller.
 func bindConnection(f mapping.ScalarFunction) {
 	mapping.ScalarFunctionSetBind(f, C.dorisgo_connection_bind)
 }
 
-// callerOf is the connection of a function's call.
-func callerOf(info mapping.FunctionInfo) connKey {
-	return connKey{mapping.ScalarFunctionGetExtraInfo(info), *(*mapping.IdxT)(mapping.ScalarFunctionGetBindData(info))}
+// caller is the connection that makes the call.
+func (c call) caller() connKey {
+	return connKey{c.db, *(*mapping.IdxT)(mapping.ScalarFunctionGetBindData(c.info))}
 }
 
 //export dorisgo_connection_bind

@@ -1,14 +1,9 @@
 package duck
 
-import "C"
-
 import (
 	"fmt"
 	"math/big"
 	"strings"
-	"unsafe"
-
-	"github.com/duckdb/duckdb-go/v2/mapping"
 
 	"dorisgo/value"
 )
@@ -57,12 +52,10 @@ func wideSumOf(v string, t value.Type, over string) (high, fitting string) {
 }
 
 // wrap_sum(high, low, least, most) is value.WrapSum.
-//
-//export dorisgo_wrap_sum
-func dorisgo_wrap_sum(_, input, output unsafe.Pointer) {
-	chunk, out := mapping.DataChunk{Ptr: input}, writable(output)
-	high, low, least, most := vectorOf(chunk, 0), vectorOf(chunk, 1), vectorOf(chunk, 2), vectorOf(chunk, 3)
-	for i := range int(mapping.DataChunkGetSize(chunk)) {
+func wrapSum(c call) {
+	out := writable(c.output)
+	high, low, least, most := c.arg(0), c.arg(1), c.arg(2), c.arg(3)
+	for i := range c.rows {
 		if high.null(i) {
 			out.setNull(i)
 			continue

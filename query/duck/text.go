@@ -5,42 +5,6 @@ package duck
 #include <stdint.h>
 
 bool dorisgo_assign(void *, uint64_t, const char *, uint64_t);
-void dorisgo_array_cum_sum(void *, void *, void *);
-void dorisgo_histogram_buckets(void *, void *, void *);
-void dorisgo_window_funnel(void *, void *, void *);
-void dorisgo_sequence_count(void *, void *, void *);
-void dorisgo_ip_hex(void *, void *, void *);
-void dorisgo_ip_text(void *, void *, void *);
-void dorisgo_conv(void *, void *, void *);
-void dorisgo_convert_zone(void *, void *, void *);
-void dorisgo_digest(void *, void *, void *);
-void dorisgo_compress(void *, void *, void *);
-void dorisgo_uncompress(void *, void *, void *);
-void dorisgo_form_decode(void *, void *, void *);
-void dorisgo_initcap(void *, void *, void *);
-void dorisgo_json_includes(void *, void *, void *);
-void dorisgo_json_compact(void *, void *, void *);
-void dorisgo_json_edit(void *, void *, void *);
-void dorisgo_nested_tokens(void *, void *, void *);
-void dorisgo_nested_at(void *, void *, void *);
-void dorisgo_nested_find(void *, void *, void *);
-void dorisgo_nested_get(void *, void *, void *);
-void dorisgo_nested_integers(void *, void *, void *);
-void dorisgo_nested_list(void *, void *, void *);
-void dorisgo_url_part(void *, void *, void *);
-void dorisgo_nested_by_name(void *, void *, void *);
-void dorisgo_nested_json(void *, void *, void *);
-void dorisgo_nested_plain(void *, void *, void *);
-void dorisgo_nested_token(void *, void *, void *);
-void dorisgo_number_key(void *, void *, void *);
-void dorisgo_set_call(void *, void *, void *);
-void dorisgo_time_micros(void *, void *, void *);
-void dorisgo_variant_at(void *, void *, void *);
-void dorisgo_variant_element(void *, void *, void *);
-void dorisgo_variant_key(void *, void *, void *);
-void dorisgo_variant_of_key(void *, void *, void *);
-void dorisgo_variant_parse(void *, void *, void *);
-void dorisgo_variant_text(void *, void *, void *);
 */
 import "C"
 
@@ -70,56 +34,46 @@ func textFunctions() []function {
 	for _, f := range []struct {
 		name string
 		args int
-		call unsafe.Pointer
+		run  func(call)
 	}{
-		{"ip_hex", 1, C.dorisgo_ip_hex}, {"ip_text", 1, C.dorisgo_ip_text}, {"conv", 3, C.dorisgo_conv}, {"convert_zone", 3, C.dorisgo_convert_zone},
-		{"digest", 3, C.dorisgo_digest}, {"compress_hex", 1, C.dorisgo_compress}, {"uncompress_hex", 1, C.dorisgo_uncompress},
-		{"form_decode", 1, C.dorisgo_form_decode}, {"initcap", 1, C.dorisgo_initcap}, {"json_includes", 2, C.dorisgo_json_includes},
-		{"nested_tokens", 2, C.dorisgo_nested_tokens}, {"nested_plain", 1, C.dorisgo_nested_plain}, {"nested_token", 3, C.dorisgo_nested_token},
-		{"nested_at", 2, C.dorisgo_nested_at}, {"nested_get", 2, C.dorisgo_nested_get}, {"nested_find", 3, C.dorisgo_nested_find}, {"url_part", 2, C.dorisgo_url_part},
-		{"time_micros", 2, C.dorisgo_time_micros}, {"json_compact", 1, C.dorisgo_json_compact}, {"json_edit", 4, C.dorisgo_json_edit},
-		{"array_cum_sum", 2, C.dorisgo_array_cum_sum}, {"histogram_buckets", 2, C.dorisgo_histogram_buckets}, {"window_funnel", 3, C.dorisgo_window_funnel},
-		{"number_key", 1, C.dorisgo_number_key}, {"nested_json", 2, C.dorisgo_nested_json}, {"nested_by_name", 3, C.dorisgo_nested_by_name},
-		{"variant_at", 2, C.dorisgo_variant_at}, {"variant_element", 2, C.dorisgo_variant_element}, {"variant_parse", 1, C.dorisgo_variant_parse},
-		{"variant_text", 1, C.dorisgo_variant_text}, {"variant_key", 1, C.dorisgo_variant_key}, {"variant_of_key", 1, C.dorisgo_variant_of_key},
-		{"set_call", 4, C.dorisgo_set_call}, {"sequence_count", 2, C.dorisgo_sequence_count},
+		{"ip_hex", 1, byText(ipHex)}, {"ip_text", 1, byText(ipText)}, {"conv", 3, byText(convBase)}, {"convert_zone", 3, convertZone},
+		{"digest", 3, byText(digestOf)}, {"compress_hex", 1, compress}, {"uncompress_hex", 1, uncompress},
+		{"form_decode", 1, byText(formDecode)}, {"initcap", 1, byText(initcap)}, {"json_includes", 2, jsonIncludes},
+		{"nested_tokens", 2, nestedTokens}, {"nested_plain", 1, byBytes(nestedPlain)}, {"nested_token", 3, nestedToken},
+		{"nested_at", 2, nestedAt}, {"nested_get", 2, byBytes(nestedGet)}, {"nested_find", 3, nestedFind}, {"url_part", 2, byBytes(urlPart)},
+		{"time_micros", 2, byText(timeMicros)}, {"json_compact", 1, byText(jsonCompact)}, {"json_edit", 4, editJSON},
+		{"array_cum_sum", 2, byBytes(arrayCumSum)}, {"histogram_buckets", 2, byBytes(histogramBuckets)}, {"window_funnel", 3, byBytes(windowFunnel)},
+		{"number_key", 1, keyOfNumber}, {"nested_json", 2, nestedJSON}, {"nested_by_name", 3, nestedByName},
+		{"variant_at", 2, variantAt}, {"variant_element", 2, byBytes(variantElement)}, {"variant_parse", 1, variantParse},
+		{"variant_text", 1, byBytes(variantText)}, {"variant_key", 1, variantKey}, {"variant_of_key", 1, byBytes(variantOfKey)},
+		{"set_call", 4, callOnSets}, {"sequence_count", 2, sequenceCount},
 	} {
-		out = append(out, ofTexts(f.name, f.args, mapping.TypeVarchar, f.call))
+		out = append(out, ofTexts(f.name, f.args, mapping.TypeVarchar, f.run))
 	}
-	return append(out, listFunction("nested_list", mapping.TypeVarchar, C.dorisgo_nested_list), listFunction("nested_integers", mapping.TypeBigInt, C.dorisgo_nested_integers))
+	return append(out, listFunction("nested_list", mapping.TypeVarchar, nestedList), listFunction("nested_integers", mapping.TypeBigInt, nestedIntegers))
 }
 
-//export dorisgo_ip_hex
-func dorisgo_ip_hex(info, input, output unsafe.Pointer) {
-	eachText(info, input, output, func(a []string) (string, bool) {
-		ip, err := netip.ParseAddr(a[0])
-		return strings.ToUpper(hex.EncodeToString(ip.AsSlice())), err == nil && ip.Zone() == ""
-	})
+func ipHex(a []string) (string, bool) {
+	ip, err := netip.ParseAddr(a[0])
+	return strings.ToUpper(hex.EncodeToString(ip.AsSlice())), err == nil && ip.Zone() == ""
 }
 
-//export dorisgo_ip_text
-func dorisgo_ip_text(info, input, output unsafe.Pointer) {
-	eachText(info, input, output, func(a []string) (string, bool) {
-		raw, err := hex.DecodeString(a[0])
-		ip, ok := netip.AddrFromSlice(raw)
-		return ip.String(), err == nil && ok
-	})
+func ipText(a []string) (string, bool) {
+	raw, err := hex.DecodeString(a[0])
+	ip, ok := netip.AddrFromSlice(raw)
+	return ip.String(), err == nil && ok
 }
 
-//export dorisgo_conv
-func dorisgo_conv(info, input, output unsafe.Pointer) {
-	eachText(info, input, output, func(a []string) (string, bool) {
-		from, err1 := strconv.Atoi(a[1])
-		to, err2 := strconv.Atoi(a[2])
-		if err1 != nil || err2 != nil {
-			return "", false
-		}
-		return conv(a[0], from, to)
-	})
+func convBase(a []string) (string, bool) {
+	from, err1 := strconv.Atoi(a[1])
+	to, err2 := strconv.Atoi(a[2])
+	if err1 != nil || err2 != nil {
+		return "", false
+	}
+	return conv(a[0], from, to)
 }
 
-//export dorisgo_convert_zone
-func dorisgo_convert_zone(info, input, output unsafe.Pointer) {
+func convertZone(c call) {
 	zones := map[string]*time.Location{} // of these rows: to read one takes long
 	zone := func(name string) *time.Location {
 		loc, known := zones[name]
@@ -129,7 +83,7 @@ func dorisgo_convert_zone(info, input, output unsafe.Pointer) {
 		}
 		return loc
 	}
-	eachText(info, input, output, func(a []string) (string, bool) {
+	c.eachText(func(a []string) (string, bool) {
 		from, to := zone(a[1]), zone(a[2])
 		if from == nil || to == nil {
 			return "", false
@@ -176,10 +130,20 @@ func conv(text string, from, to int) (string, bool) {
 	return strings.ToUpper(strconv.FormatUint(n, to)), true
 }
 
+// byText is the function that calls eachText with f, which keeps nothing from row to row.
+func byText(f func(args []string) (string, bool)) func(call) {
+	return func(c call) { c.eachText(f) }
+}
+
+// byBytes is byText for eachBytes.
+func byBytes(f func(args [][]byte) ([]byte, bool)) func(call) {
+	return func(c call) { c.eachBytes(f) }
+}
+
 // eachText calls f for the rows without a NULL. What f gets is good for one call.
-func eachText(info, input, output unsafe.Pointer, f func(args []string) (string, bool)) {
+func (c call) eachText(f func(args []string) (string, bool)) {
 	var texts []string
-	eachBytes(info, input, output, func(args [][]byte) ([]byte, bool) {
+	c.eachBytes(func(args [][]byte) ([]byte, bool) {
 		texts = texts[:0]
 		for _, a := range args {
 			texts = append(texts, string(a))
@@ -190,9 +154,9 @@ func eachText(info, input, output unsafe.Pointer, f func(args []string) (string,
 }
 
 // eachBytes is eachText without copies: f gets the engine's own memory, and may return a part of it.
-func eachBytes(info, input, output unsafe.Pointer, f func(args [][]byte) ([]byte, bool)) {
-	results := newTextBatch(mapping.Vector{Ptr: output})
-	eachRow(input, output, func(row int, args [][]byte) bool {
+func (c call) eachBytes(f func(args [][]byte) ([]byte, bool)) {
+	results := newTextBatch(c.output)
+	c.eachRow(func(row int, args [][]byte) bool {
 		if results.failed {
 			return false
 		}
@@ -202,22 +166,22 @@ func eachBytes(info, input, output unsafe.Pointer, f func(args [][]byte) ([]byte
 		}
 		return ok
 	})
-	results.finish(info)
+	results.finish(c)
 }
 
 // eachRow calls f for the rows without a NULL among their texts. The others become NULL, as do those that f refuses.
-func eachRow(input, output unsafe.Pointer, f func(row int, args [][]byte) bool) {
-	chunk, out := mapping.DataChunk{Ptr: input}, writable(output)
-	args := make([][]byte, mapping.DataChunkGetColumnCount(chunk))
+func (c call) eachRow(f func(row int, args [][]byte) bool) {
+	out := writable(c.output)
+	args := make([][]byte, mapping.DataChunkGetColumnCount(c.input))
 	vectors := make([]vector, len(args))
-	for c := range vectors {
-		vectors[c] = vectorOf(chunk, c)
+	for n := range vectors {
+		vectors[n] = c.arg(n)
 	}
-	for i := range int(mapping.DataChunkGetSize(chunk)) {
+	for i := range c.rows {
 		ok := true
-		for c, v := range vectors {
+		for n, v := range vectors {
 			if ok = ok && !v.null(i); ok {
-				args[c] = bytesAt(v.data, i)
+				args[n] = bytesAt(v.data, i)
 			}
 		}
 		if !ok || !f(i, args) {

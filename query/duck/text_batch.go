@@ -79,10 +79,10 @@ func (b *textBatch) flush() {
 }
 
 // finish gives the batch back, and fails the function if there was no memory for all texts.
-func (b *textBatch) finish(info unsafe.Pointer) {
+func (b *textBatch) finish(c call) {
 	b.flush()
 	if b.failed {
-		failCall(info, noMemory)
+		c.fail(noMemory)
 	}
 	textBatches.Put(b)
 }

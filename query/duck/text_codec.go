@@ -1,7 +1,5 @@
 package duck
 
-import "C"
-
 import (
 	"bytes"
 	"compress/zlib"
@@ -17,19 +15,15 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
-	"unsafe"
 
 	"github.com/twmb/murmur3"
 	"github.com/zeebo/xxh3"
 )
 
-//export dorisgo_digest
-func dorisgo_digest(info, input, output unsafe.Pointer) {
-	eachText(info, input, output, func(a []string) (string, bool) {
-		seed, err := strconv.ParseInt(a[2], 10, 64)
-		sum := digest(a[0], a[1], seed)
-		return sum, err == nil && sum != ""
-	})
+func digestOf(a []string) (string, bool) {
+	seed, err := strconv.ParseInt(a[2], 10, 64)
+	sum := digest(a[0], a[1], seed)
+	return sum, err == nil && sum != ""
 }
 
 // digest is a hash as SQL shows it, or empty for an unknown algorithm.
@@ -51,12 +45,10 @@ func digest(algorithm, text string, seed int64) string {
 	return ""
 }
 
-// dorisgo_compress writes MySQL's format: the length in four bytes, then a zlib stream.
-//
-//export dorisgo_compress
-func dorisgo_compress(info, input, output unsafe.Pointer) {
+// compress writes MySQL's format: the length in four bytes, then a zlib stream.
+func compress(c call) {
 	z := zlib.NewWriter(nil)
-	eachText(info, input, output, func(a []string) (string, bool) {
+	c.eachText(func(a []string) (string, bool) {
 		raw, err := hex.DecodeString(a[0])
 		if err != nil || len(raw) == 0 {
 			return "", err == nil
@@ -73,9 +65,8 @@ func dorisgo_compress(info, input, output unsafe.Pointer) {
 // maxUncompressed bounds what a few bytes may expand to.
 const maxUncompressed = 1 << 20
 
-//export dorisgo_uncompress
-func dorisgo_uncompress(info, input, output unsafe.Pointer) {
-	eachText(info, input, output, func(a []string) (string, bool) {
+func uncompress(c call) {
+	c.eachText(func(a []string) (string, bool) {
 		raw, err := hex.DecodeString(a[0])
 		if err != nil || len(raw) <= 4 {
 			return "", a[0] == ""
@@ -86,7 +77,7 @@ func dorisgo_uncompress(info, input, output unsafe.Pointer) {
 		}
 		size := int64(binary.LittleEndian.Uint32(raw))
 		if size > maxUncompressed {
-			failCall(info, "uncompress would make a text longer than 1 MB")
+			c.fail("uncompress would make a text longer than 1 MB")
 			return "", false
 		}
 		out, err := io.ReadAll(io.LimitReader(z, size+1))
@@ -94,25 +85,19 @@ func dorisgo_uncompress(info, input, output unsafe.Pointer) {
 	})
 }
 
-//export dorisgo_form_decode
-func dorisgo_form_decode(info, input, output unsafe.Pointer) {
-	eachText(info, input, output, func(a []string) (string, bool) {
-		s, err := url.QueryUnescape(a[0])
-		return s, err == nil && utf8.ValidString(s)
-	})
+func formDecode(a []string) (string, bool) {
+	s, err := url.QueryUnescape(a[0])
+	return s, err == nil && utf8.ValidString(s)
 }
 
-//export dorisgo_initcap
-func dorisgo_initcap(info, input, output unsafe.Pointer) {
-	eachText(info, input, output, func(a []string) (string, bool) {
-		inWord := false
-		return strings.Map(func(c rune) rune {
-			first := !inWord
-			inWord = unicode.In(c, unicode.Letter, unicode.Digit, unicode.Mark)
-			if first {
-				return unicode.ToTitle(c)
-			}
-			return unicode.ToLower(c)
-		}, a[0]), true
-	})
+func initcap(a []string) (string, bool) {
+	inWord := false
+	return strings.Map(func(c rune) rune {
+		first := !inWord
+		inWord = unicode.In(c, unicode.Letter, unicode.Digit, unicode.Mark)
+		if first {
+			return unicode.ToTitle(c)
+		}
+		return unicode.ToLower(c)
+	}, a[0]), true
 }

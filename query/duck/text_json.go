@@ -1,11 +1,8 @@
 package duck
 
-import "C"
-
 import (
 	"bytes"
 	"strconv"
-	"unsafe"
 
 	"dorisgo/value"
 	"dorisgo/value/jsonscan"
@@ -13,12 +10,10 @@ import (
 
 // DuckDB's json_contains finds the candidate at any depth, MySQL's only at the top.
 // The engine has written both documents, so they are compact, and equal strings have equal escapes.
-//
-//export dorisgo_json_includes
-func dorisgo_json_includes(info, input, output unsafe.Pointer) {
+func jsonIncludes(c call) {
 	left := comparisons(1 << 26)
 	var answer []byte
-	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
+	c.eachBytes(func(a [][]byte) ([]byte, bool) {
 		const maxDepth = 10_000
 		for _, doc := range a {
 			if end, _ := jsonscan.Value(doc, 0, maxDepth); left < 0 || end != len(doc) { // such as NaN
@@ -29,7 +24,7 @@ func dorisgo_json_includes(info, input, output unsafe.Pointer) {
 		return answer, true
 	})
 	if left < 0 {
-		failCall(info, "the arrays of json_contains are too long to compare")
+		c.fail("the arrays of json_contains are too long to compare")
 	}
 }
 

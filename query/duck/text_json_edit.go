@@ -1,12 +1,9 @@
 package duck
 
-import "C"
-
 import (
 	"fmt"
 	"slices"
 	"strings"
-	"unsafe"
 
 	"dorisgo/value"
 	"dorisgo/value/jsonscan"
@@ -14,11 +11,7 @@ import (
 
 // json_compact(text) is a document as a JSON column stores it, NULL if it is not valid.
 // DuckDB's json() rewrites numbers and escapes, and takes what is not JSON.
-//
-//export dorisgo_json_compact
-func dorisgo_json_compact(info, input, output unsafe.Pointer) {
-	eachText(info, input, output, func(a []string) (string, bool) { return compactJSON(a[0]) })
-}
+func jsonCompact(a []string) (string, bool) { return compactJSON(a[0]) }
 
 func compactJSON(text string) (string, bool) {
 	b := []byte(text)
@@ -30,16 +23,14 @@ func compactJSON(text string) (string, bool) {
 
 // json_edit(document, verb, path, value) is MySQL's json_set, json_insert, json_replace or
 // json_remove for one path. The value is compact JSON.
-//
-//export dorisgo_json_edit
-func dorisgo_json_edit(info, input, output unsafe.Pointer) {
-	eachText(info, input, output, func(a []string) (string, bool) {
+func editJSON(c call) {
+	c.eachText(func(a []string) (string, bool) {
 		path, err := jsonPath(a[2])
 		if err == nil && a[1] == "remove" && path == nil {
 			err = fmt.Errorf("json_remove cannot remove the whole document: %q", a[2])
 		}
 		if err != nil {
-			failCall(info, err.Error())
+			c.fail(err.Error())
 			return "", false
 		}
 		doc, ok := compactJSON(a[0])

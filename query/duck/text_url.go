@@ -1,22 +1,14 @@
 package duck
 
-import "C"
-
 import (
 	"bytes"
 	"unicode"
-	"unsafe"
 )
 
 // url_part(url, part) is Doris' parse_url, for a part in capitals.
-//
-//export dorisgo_url_part
-func dorisgo_url_part(info, input, output unsafe.Pointer) {
-	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) { return urlPart(a[0], a[1]) })
-}
-
-// urlPart takes a URL as it is written: net/url would refuse many that logs have.
-func urlPart(url, part []byte) (_ []byte, found bool) {
+// It takes a URL as it is written: net/url would refuse many that logs have.
+func urlPart(a [][]byte) (_ []byte, found bool) {
+	url, part := a[0], a[1]
 	url = bytes.TrimFunc(url, func(c rune) bool { return c == ' ' || c > unicode.MaxASCII && unicode.Is(unicode.Zs, c) })
 	protocol := bytes.TrimSuffix(upTo(url, "/?#"), []byte(":"))
 	rest, found := bytes.CutPrefix(url[len(protocol):], []byte("://"))

@@ -1,13 +1,10 @@
 package duck
 
-import "C"
-
 import (
 	"bytes"
 	"encoding/binary"
 	"math"
 	"strconv"
-	"unsafe"
 
 	"dorisgo/value"
 	"dorisgo/value/domain"
@@ -17,11 +14,9 @@ import (
 // take it apart and make it, by the rules of package value.
 
 // variant_parse(text) is the VARIANT that a text spells.
-//
-//export dorisgo_variant_parse
-func dorisgo_variant_parse(info, input, output unsafe.Pointer) {
+func variantParse(c call) {
 	var out []byte
-	eachBytes(info, input, output, func(a [][]byte) (_ []byte, ok bool) {
+	c.eachBytes(func(a [][]byte) (_ []byte, ok bool) {
 		var err error
 		out, err = value.AppendVariant(out[:0], a[0], math.MaxInt32)
 		return out, err == nil
@@ -29,18 +24,12 @@ func dorisgo_variant_parse(info, input, output unsafe.Pointer) {
 }
 
 // variant_text(v) is a string without its quotes, and any other value as it is.
-//
-//export dorisgo_variant_text
-func dorisgo_variant_text(info, input, output unsafe.Pointer) {
-	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) { return value.Unquote(a[0]), true })
-}
+func variantText(a [][]byte) ([]byte, bool) { return value.Unquote(a[0]), true }
 
 // variant_at(v, path) is the part at a value.Path.
-//
-//export dorisgo_variant_at
-func dorisgo_variant_at(info, input, output unsafe.Pointer) {
+func variantAt(c call) {
 	var path value.Path // mostly the same in all rows
-	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
+	c.eachBytes(func(a [][]byte) ([]byte, bool) {
 		if string(path) != string(a[1]) {
 			path = value.Path(a[1])
 		}
@@ -50,32 +39,17 @@ func dorisgo_variant_at(info, input, output unsafe.Pointer) {
 }
 
 // variant_element(v, digits) is an element of an array.
-//
-//export dorisgo_variant_element
-func dorisgo_variant_element(info, input, output unsafe.Pointer) {
-	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
-		n, err := strconv.ParseInt(string(a[1]), 10, 64)
-		element := value.VariantElement(a[0], n)
-		return element, err == nil && element != nil
-	})
+func variantElement(a [][]byte) ([]byte, bool) {
+	n, err := strconv.ParseInt(string(a[1]), 10, 64)
+	element := value.VariantElement(a[0], n)
+	return element, err == nil && element != nil
 }
 
 // variant_bigint(v) and variant_double(v) are the number that v spells. Unlike a cast, a function
 // is called once for each distinct value of a column that has a dictionary.
-//
-//export dorisgo_variant_bigint
-func dorisgo_variant_bigint(_, input, output unsafe.Pointer) {
-	eachWord(input, output, variantInteger)
-}
-
 func variantInteger(v []byte) (int64, bool) {
 	n, err := value.ParseInteger(numeral(v), value.BigInt)
 	return n, err == nil
-}
-
-//export dorisgo_variant_double
-func dorisgo_variant_double(_, input, output unsafe.Pointer) {
-	eachWord(input, output, variantDoubleBits)
 }
 
 func variantDoubleBits(v []byte) (int64, bool) {
@@ -126,11 +100,9 @@ const (
 )
 
 // variant_key(v) is a text that sorts as v is to be sorted, and from which variant_of_key makes v again.
-//
-//export dorisgo_variant_key
-func dorisgo_variant_key(info, input, output unsafe.Pointer) {
+func variantKey(c call) {
 	var key []byte
-	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
+	c.eachBytes(func(a [][]byte) ([]byte, bool) {
 		v := a[0]
 		if len(v) == 0 {
 			return nil, false
@@ -154,19 +126,16 @@ func dorisgo_variant_key(info, input, output unsafe.Pointer) {
 	})
 }
 
-//export dorisgo_variant_of_key
-func dorisgo_variant_of_key(info, input, output unsafe.Pointer) {
-	eachBytes(info, input, output, func(a [][]byte) ([]byte, bool) {
-		switch key := a[0]; {
-		case len(key) == 0:
-			return nil, false
-		case key[0] == rankString:
-			return value.AppendQuoted(nil, key[1:]), true
-		case key[0] == rankNumber:
-			_, number, ok := bytes.Cut(key, []byte(" "))
-			return number, ok
-		default:
-			return key[1:], true
-		}
-	})
+func variantOfKey(a [][]byte) ([]byte, bool) {
+	switch key := a[0]; {
+	case len(key) == 0:
+		return nil, false
+	case key[0] == rankString:
+		return value.AppendQuoted(nil, key[1:]), true
+	case key[0] == rankNumber:
+		_, number, ok := bytes.Cut(key, []byte(" "))
+		return number, ok
+	default:
+		return key[1:], true
+	}
 }

@@ -25,24 +25,21 @@ import (
 // drawnInPlanner is our own error, of which only the text passes through DuckDB.
 const drawnInPlanner = "a random value cannot be a constant"
 
-// dorisgo_late_zero ignores its argument. It fails in the planner, which then leaves the expression around the call to the execution.
-//
-//export dorisgo_late_zero
-func dorisgo_late_zero(info, input, output unsafe.Pointer) {
+// late_zero ignores its argument. It fails in the planner, which then leaves the expression around the call to the execution.
+func lateZero(c call) {
 	if C.dorisgo_is_planning() {
-		failCall(info, drawnInPlanner)
+		c.fail(drawnInPlanner)
 		return
 	}
-	clear(unsafe.Slice((*int64)(mapping.VectorGetData(mapping.Vector{Ptr: output})), mapping.DataChunkGetSize(mapping.DataChunk{Ptr: input})))
+	clear(unsafe.Slice((*int64)(mapping.VectorGetData(c.output)), c.rows))
 }
 
-//export dorisgo_stable_error
-func dorisgo_stable_error(info, input, output unsafe.Pointer) {
-	chunk, out := mapping.DataChunk{Ptr: input}, writable(output)
-	messages := vectorOf(chunk, 0)
-	for i := range int(mapping.DataChunkGetSize(chunk)) {
+func stableError(c call) {
+	out := writable(c.output)
+	messages := c.arg(0)
+	for i := range c.rows {
 		if !messages.null(i) {
-			failCall(info, mapping.StringTData(at[mapping.StringT](messages.data, i)))
+			c.fail(mapping.StringTData(at[mapping.StringT](messages.data, i)))
 			return
 		}
 		out.setNull(i)

@@ -1,21 +1,11 @@
 package duck
 
-import "C"
-
-import (
-	"unsafe"
-
-	"github.com/duckdb/duckdb-go/v2/mapping"
-)
-
 // zone_offset(seconds, zone, local) is how many seconds a zone is east of UTC
 // at a time since 1970, which is in UTC or, with local, on the zone's own clocks. The last
 // two arguments are the same in all rows; the zone is named as for moment.
-//
-//export dorisgo_zone_offset
-func dorisgo_zone_offset(info, input, output unsafe.Pointer) {
-	clock, seconds := clockOf(info, input), copyWords(input, output)
-	local := len(seconds) > 0 && *at[bool](vectorOf(mapping.DataChunk{Ptr: input}, 2).data, 0)
+func zoneOffset(c call) {
+	clock, seconds := c.clock(), c.copyWords()
+	local := len(seconds) > 0 && *at[bool](c.arg(2).data, 0)
 	for i, s := range seconds {
 		if local {
 			seconds[i] = s - clock.Instant(s*1e6)/1e6
