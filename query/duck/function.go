@@ -106,8 +106,8 @@ func registerFunctions(c *conn) error {
 	if err := registerDigest(c); err != nil {
 		return err
 	}
-	for i := range setAggregates {
-		if err := registerSetAggregate(c, i); err != nil {
+	for _, a := range setAggregates {
+		if err := registerSetAggregate(c, a); err != nil {
 			return err
 		}
 	}

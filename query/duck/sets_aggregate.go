@@ -16,7 +16,7 @@ void *duckdb_aggregate_function_get_extra_info(void *info);
 void duckdb_aggregate_function_set_error(void *info, const char *text);
 int duckdb_register_aggregate_function(void *connection, void *function);
 
-void dorisgo_free(void *);
+void dorisgo_release(void *);
 uint64_t dorisgo_set_size(void *);
 void dorisgo_set_init(void *, void *);
 void dorisgo_set_update(void *, void *, void *);
@@ -39,22 +39,23 @@ import (
 	"dorisgo/value/sets"
 )
 
-// setAggregates make one set of many. They ignore NULL, and return NULL if there is nothing else.
-// In a window they need DISTINCT: otherwise DuckDB may pass one state where its C interface promises one for each row.
-var setAggregates = []struct {
+// setAggregate makes one set of many. It ignores NULL, and returns NULL if there is nothing else.
+// In a window it needs DISTINCT: otherwise DuckDB may pass one state where its C interface promises one for each row.
+type setAggregate struct {
 	name  string
 	start func() sets.Accumulator
 	// idempotent says that a repeated value changes nothing.
 	idempotent bool
-}{
-	{"bitmap_union", func() sets.Accumulator { return new(sets.Bitmap) }, true},
-	{"hll_union", func() sets.Accumulator { return new(sets.HLL) }, true},
-	{"bitmap_intersect", func() sets.Accumulator { return &sets.Reduction{Op: sets.And} }, true},
-	{"group_bitmap_xor", func() sets.Accumulator { return &sets.Reduction{Op: sets.Xor} }, false},
+	// limit is that of setBytes in the instance, or 0.
+	limit int64
 }
 
-// setAggregate is what DuckDB keeps with a function: its index in setAggregates, and the limit of setBytes or 0.
-type setAggregate struct{ index, limit int64 }
+var setAggregates = []setAggregate{
+	{name: "bitmap_union", start: func() sets.Accumulator { return new(sets.Bitmap) }, idempotent: true},
+	{name: "hll_union", start: func() sets.Accumulator { return new(sets.HLL) }, idempotent: true},
+	{name: "bitmap_intersect", start: func() sets.Accumulator { return &sets.Reduction{Op: sets.And} }, idempotent: true},
+	{name: "group_bitmap_xor", start: func() sets.Accumulator { return &sets.Reduction{Op: sets.Xor} }},
+}
 
 // setBytes is the memory of all setStates, which DuckDB can neither count nor spill.
 var setBytes atomic.Int64
@@ -76,28 +77,27 @@ func (db *DB) CanFold(in *TableInput, bytes int64) bool {
 	return !in.unites() || in.runBytes()+bytes <= db.opts.MemoryLimitBytes/share
 }
 
-func registerSetAggregate(c *conn, index int) error {
-	f, name := C.duckdb_create_aggregate_function(), C.CString(setAggregates[index].name)
+func registerSetAggregate(c *conn, a setAggregate) error {
+	f, name := C.duckdb_create_aggregate_function(), C.CString(a.name)
 	defer C.duckdb_destroy_aggregate_function(&f)
 	defer C.free(unsafe.Pointer(name))
 	text := mapping.CreateLogicalType(mapping.TypeVarchar)
 	defer mapping.DestroyLogicalType(&text)
-	extra := C.malloc(C.size_t(unsafe.Sizeof(setAggregate{})))
-	*(*setAggregate)(extra) = setAggregate{int64(index), c.in.memory / 2}
-	C.duckdb_aggregate_function_set_extra_info(f, extra, C.dorisgo_free)
+	a.limit = c.in.memory / 2
+	C.duckdb_aggregate_function_set_extra_info(f, hold(&a), C.dorisgo_release)
 	C.duckdb_aggregate_function_set_name(f, name)
 	C.duckdb_aggregate_function_add_parameter(f, text.Ptr)
 	C.duckdb_aggregate_function_set_return_type(f, text.Ptr)
 	C.duckdb_aggregate_function_set_functions(f, C.dorisgo_set_size, C.dorisgo_set_init, C.dorisgo_set_update, C.dorisgo_set_combine, C.dorisgo_set_finalize)
 	C.duckdb_aggregate_function_set_destructor(f, C.dorisgo_set_destroy)
 	if C.duckdb_register_aggregate_function(c.raw.Ptr, f) != 0 {
-		return fmt.Errorf("duck: cannot register function %s", setAggregates[index].name)
+		return fmt.Errorf("duck: cannot register function %s", a.name)
 	}
 	return nil
 }
 
 func aggregateOf(info unsafe.Pointer) *setAggregate {
-	return (*setAggregate)(C.duckdb_aggregate_function_get_extra_info(info))
+	return held(C.duckdb_aggregate_function_get_extra_info(info)).(*setAggregate)
 }
 
 func handleAt(states unsafe.Pointer, i int) *cgo.Handle { return *at[*cgo.Handle](states, i) }
@@ -129,11 +129,11 @@ func (f *setAggregate) add(h *cgo.Handle, text []byte) error {
 		return nil
 	}
 	if *h == 0 {
-		*h = cgo.NewHandle(&setState{set: setAggregates[f.index].start()})
+		*h = cgo.NewHandle(&setState{set: f.start()})
 	}
 	s := h.Value().(*setState)
 	if err := s.set.Add(text); err != nil {
-		return fmt.Errorf("%s cannot read a value: %w", setAggregates[f.index].name, err)
+		return fmt.Errorf("%s cannot read a value: %w", f.name, err)
 	}
 	const overhead = 200 // of the state and its handle
 	growth := int64(s.set.Bytes()) + overhead - s.bytes
@@ -169,7 +169,7 @@ func dorisgo_set_update(info, input, states unsafe.Pointer) {
 		text  textAddress
 	}
 	added := map[addition]bool{}
-	idempotent := setAggregates[aggregateOf(info).index].idempotent
+	idempotent := aggregateOf(info).idempotent
 	addToStates(info, states, int(mapping.DataChunkGetSize(chunk)), func(row int) []byte {
 		if texts.null(row) {
 			return nil
