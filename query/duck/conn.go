@@ -16,18 +16,21 @@ import (
 type conn struct {
 	in  *instance
 	raw mapping.Connection
+	key connKey
 	// turns may be nil.
 	turns *turns
 	// watched are the files that its query may read.
 	watched []watchedFile
-	// offers are the names that it has offered.
-	offers []string
+	// fed are the relations that the engine reads from Go's memory, by name.
+	fed map[string]*fedRelation
 	// dead has the dead rows of the files that its query reads.
 	dead []bitmap.Bitmap
 	// rangeJoin says that its query has the rangeJoinHint.
 	rangeJoin bool
 	// feedErr is the first error of a feed, which the engine cannot carry.
 	feedErr atomic.Pointer[error]
+	// shortYear is for Rows.ShortYear. DuckDB has no warnings, so function moment leaves the date here.
+	shortYear atomic.Pointer[string]
 	// client is its ClientContext, and endMeter tells its Meter. Both are nil if it has none.
 	client   unsafe.Pointer
 	endMeter func()
@@ -37,12 +40,8 @@ func (c *conn) close() {
 	if c.endMeter != nil {
 		c.endMeter()
 	}
-	key := c.key()
 	mapping.Disconnect(&c.raw)
-	shortYears.Delete(key)
-	for _, name := range c.offers {
-		offers.Delete(offerKey{key, name})
-	}
+	conns.Delete(c.key)
 	for _, w := range c.watched {
 		w.stop()
 	}

@@ -28,7 +28,6 @@ func (c *conn) scanLive(cols []value.Column, files []File) (scans []string) {
 		for _, f := range files {
 			c.dead = append(c.dead, f.Dead)
 		}
-		c.offer(deadOffer, c.dead)
 	}
 	var clean, whole []File
 	for _, f := range files {
@@ -50,13 +49,10 @@ func (c *conn) scanLive(cols []value.Column, files []File) (scans []string) {
 	return scans
 }
 
-// deadOffer is the name under which conn.dead is offered.
-const deadOffer = ":dead"
-
 // is_dead(file, position) gives 0 or 1. file is an index in conn.dead.
 func isDead(c call) {
 	n, first := c.rows, c.arg(0).data
-	dead, _ := offered(c.caller(), deadOffer).([]bitmap.Bitmap)
+	dead := c.caller().dead
 	files, positions := unsafe.Slice((*uint32)(first), n), unsafe.Slice((*int64)(c.arg(1).data), n)
 	out := unsafe.Slice((*bool)(mapping.VectorGetData(c.output)), n)
 	step := 1

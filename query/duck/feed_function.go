@@ -79,7 +79,7 @@ func dorisgo_feed_bind(info unsafe.Pointer) {
 	arg := mapping.BindGetParameter(bind, 0)
 	defer mapping.DestroyValue(&arg)
 	name := mapping.GetVarchar(arg)
-	r, ok := offered(connKey{mapping.BindGetExtraInfo(bind), mapping.ClientContextGetConnectionId(client)}, name).(*fedRelation)
+	r, ok := connKey{mapping.BindGetExtraInfo(bind), mapping.ClientContextGetConnectionId(client)}.conn().fed[name]
 	if !ok {
 		mapping.BindSetError(bind, fmt.Sprintf("relation %q does not exist", name))
 		return

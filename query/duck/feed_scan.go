@@ -38,7 +38,7 @@ func (c *conn) feed(ctx context.Context, in TableInput, chunkBytes int) error {
 	if in.Feed == nil {
 		in.Feed = &Feed{}
 	}
-	c.offer(in.Name, &fedRelation{TableInput: in, conn: c, ctx: ctx, chunkBytes: chunkBytes})
+	c.fed[in.Name] = &fedRelation{TableInput: in, conn: c, ctx: ctx, chunkBytes: chunkBytes}
 	return nil
 }
 

@@ -98,11 +98,12 @@ func (in *instance) release() {
 
 // connect opens a connection, which holds a reference to the instance.
 func (in *instance) connect() (*conn, error) {
-	c := &conn{in: in}
+	c := &conn{in: in, fed: map[string]*fedRelation{}}
 	if mapping.Connect(in.db, &c.raw) == mapping.StateError {
 		mapping.Disconnect(&c.raw)
 		return nil, &engineError{"FATAL Error: cannot connect to the instance"}
 	}
 	in.retain()
+	c.publish()
 	return c, nil
 }

@@ -30,7 +30,7 @@ func (c call) parseEach(parse func(text []byte, scale uint8) (int64, error)) {
 		v, err := parse(text, value.MaxDateTimeScale)
 		if err == nil && !doubted && value.MayBeginWithDay(text) {
 			doubted = true
-			shortYears.LoadOrStore(c.caller(), string(text))
+			c.caller().shortYear.CompareAndSwap(nil, new(string(text)))
 		}
 		return v, err == nil
 	})

@@ -72,7 +72,7 @@ func (p *Prepared) Try(ctx context.Context, in *block.Block, mostBytes int) *blo
 	if err != nil {
 		return nil
 	}
-	if _, doubted := shortYears.LoadAndDelete(p.conn.key()); doubted || overflows(out) {
+	if doubted := p.conn.shortYear.Swap(nil); doubted != nil || overflows(out) {
 		return nil
 	}
 	return out
@@ -146,7 +146,7 @@ func (p *Prepared) open(ctx context.Context) error {
 	}
 	p.conn = c
 	p.input = &fedRelation{TableInput: TableInput{Name: p.relation, Columns: p.cols, Feed: &Feed{}}, conn: c, chunkBytes: resultBytes}
-	c.offer(p.relation, p.input)
+	c.fed[p.relation] = p.input
 	err = c.call(ctx, func() error {
 		if mapping.Prepare(c.raw, p.sql, &p.stmt) == mapping.StateError {
 			return &engineError{mapping.PrepareError(p.stmt)}

@@ -80,7 +80,7 @@ func TestPreparedPlansOnce(t *testing.T) {
 	if err := p.Check(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	offers.Delete(offerKey{p.conn.key(), p.relation})
+	delete(p.conn.fed, p.relation)
 	out, err := p.Run(t.Context(), pairs(2, func(i int) (string, int64, bool) { return "", int64(i), false }))
 	if err != nil || strs(out.Col(0)) != "1,2" {
 		t.Errorf("a run after Check: %v", err)

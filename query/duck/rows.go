@@ -43,6 +43,15 @@ type Rows struct {
 // Columns are the result's columns.
 func (r *Rows) Columns() []value.Column { return r.cols }
 
+// ShortYear is the first date so far, such as 03/09/24, that was read with its year first, but may begin
+// with a day or a month. It is empty if there is none.
+func (r *Rows) ShortYear() string {
+	if text := r.conn.shortYear.Load(); text != nil {
+		return *text
+	}
+	return ""
+}
+
 // Next returns the next rows, never an empty block, and io.EOF after the last.
 // The block is the caller's, and has a few megabytes at most, or one row. The query runs while Next is called; it is
 // interrupted when ctx or the context of Query ends. After an error only Close

@@ -16,31 +16,31 @@ import (
 	"github.com/duckdb/duckdb-go/v2/mapping"
 )
 
-// DuckDB has no warnings. So function moment leaves a date such as 03/09/24 here, under the
-// connection that it works for.
-
 // connKey identifies a connection: the handle of its instance, and its id there.
 type connKey struct {
 	db unsafe.Pointer
 	id mapping.IdxT
 }
 
-// shortYears has the first such text of a connection, until that is closed.
-var shortYears sync.Map
+// conns has the open connections by their keys. A function finds only the one that calls it, so no query
+// can reach the relations of another.
+var conns sync.Map
 
-// ShortYear is the first date so far that was read with its year first, but may begin with a day
-// or a month. It is empty if there is none.
-func (r *Rows) ShortYear() string {
-	found, _ := shortYears.Load(r.conn.key())
-	text, _ := found.(string)
-	return text
+// conn is the connection with the key, or an empty one if that is closed.
+func (k connKey) conn() *conn {
+	if c, open := conns.Load(k); open {
+		return c.(*conn)
+	}
+	return new(conn)
 }
 
-func (c *conn) key() connKey {
+// publish adds the connection to conns.
+func (c *conn) publish() {
 	var client mapping.ClientContext
 	mapping.ConnectionGetClientContext(c.raw, &client)
 	defer mapping.DestroyClientContext(&client)
-	return connKey{c.in.db.Ptr, mapping.ClientContextGetConnectionId(client)}
+	c.key = connKey{c.in.db.Ptr, mapping.ClientContextGetConnectionId(client)}
+	conns.Store(c.key, c)
 }
 
 // bindConnection is the option of a function that asks for its caller.
@@ -49,8 +49,8 @@ func bindConnection(f mapping.ScalarFunction) {
 }
 
 // caller is the connection that makes the call.
-func (c call) caller() connKey {
-	return connKey{c.db, *(*mapping.IdxT)(mapping.ScalarFunctionGetBindData(c.info))}
+func (c call) caller() *conn {
+	return connKey{c.db, *(*mapping.IdxT)(mapping.ScalarFunctionGetBindData(c.info))}.conn()
 }
 
 //export dorisgo_connection_bind
