@@ -167,21 +167,17 @@ func (p *Prepared) collect(ctx context.Context, r *Rows, mostBytes int) (out *bl
 	}
 	defer r.dropChunk()
 	for out == nil || out.Bytes() <= mostBytes {
-		if r.chunk.Ptr == nil {
-			r.at = 0
-			r.chunk, err = r.fetch(ctx)
-		}
-		switch {
+		switch b, err := r.piece(ctx); {
 		case err != nil:
 			return nil, err
-		case r.chunk.Ptr == nil && out == nil:
+		case b == nil && out == nil:
 			return block.New(r.types), nil
-		case r.chunk.Ptr == nil:
+		case b == nil:
 			return out, nil
 		case out == nil:
-			out = r.piece()
+			out = b
 		default:
-			out.AppendBlock(r.piece())
+			out.AppendBlock(b)
 		}
 	}
 	return nil, doriserr.New(doriserr.ExceededLimit, "the result has more than %d bytes", mostBytes)

@@ -63,20 +63,15 @@ func (r *Rows) Next(ctx context.Context) (*block.Block, error) {
 		return b, nil
 	}
 	for !r.done {
-		if r.chunk.Ptr == nil {
-			chunk, err := r.fetch(ctx)
-			if err != nil {
-				r.done = true
-				r.db.inspect(r.conn.in, err)
-				return nil, clientError(r.conn.blame(ctx, err))
-			}
-			if chunk.Ptr == nil {
-				r.done = true
-				break
-			}
-			r.chunk, r.at = chunk, 0
+		b, err := r.piece(ctx)
+		r.done = b == nil
+		if err != nil {
+			r.db.inspect(r.conn.in, err)
+			return nil, clientError(r.conn.blame(ctx, err))
 		}
-		b := r.piece()
+		if r.done {
+			break
+		}
 		if !r.unchecked && overflows(b) {
 			return nil, doriserr.New(doriserr.Analysis, decimalOverflow)
 		}
@@ -87,8 +82,15 @@ func (r *Rows) Next(ctx context.Context) (*block.Block, error) {
 	return nil, io.EOF
 }
 
-// piece reads the next rows of the chunk, and destroys it after the last.
-func (r *Rows) piece() *block.Block {
+// piece reads the next rows of the chunk, or of the next one, and destroys it after the last. It returns nil at the end.
+func (r *Rows) piece(ctx context.Context) (*block.Block, error) {
+	if r.chunk.Ptr == nil {
+		chunk, err := r.fetch(ctx)
+		if err != nil || chunk.Ptr == nil {
+			return nil, err
+		}
+		r.chunk, r.at = chunk, 0
+	}
 	var texts, lists []vector
 	for i, id := range r.raw {
 		switch id {
@@ -116,7 +118,7 @@ func (r *Rows) piece() *block.Block {
 	if r.at == size {
 		r.dropChunk()
 	}
-	return b
+	return b, nil
 }
 
 func (r *Rows) dropChunk() {
