@@ -1,9 +1,7 @@
 package duck
 
 /*
-#include <stdlib.h>
-
-void dorisgo_free(void *);
+void dorisgo_release(void *);
 void dorisgo_connection_bind(void *);
 void *dorisgo_connection_copy(void *);
 */
@@ -49,9 +47,7 @@ func bindConnection(f mapping.ScalarFunction) {
 }
 
 // caller is the connection that makes the call.
-func (c call) caller() *conn {
-	return connKey{c.db, *(*mapping.IdxT)(mapping.ScalarFunctionGetBindData(c.info))}.conn()
-}
+func (c call) caller() *conn { return held(mapping.ScalarFunctionGetBindData(c.info)).(*conn) }
 
 //export dorisgo_connection_bind
 func dorisgo_connection_bind(info unsafe.Pointer) {
@@ -59,12 +55,10 @@ func dorisgo_connection_bind(info unsafe.Pointer) {
 	var client mapping.ClientContext
 	mapping.ScalarFunctionGetClientContext(bind, &client)
 	defer mapping.DestroyClientContext(&client)
-	id := mapping.ClientContextGetConnectionId(client)
-	mapping.ScalarFunctionSetBindData(bind, dorisgo_connection_copy(unsafe.Pointer(&id)), C.dorisgo_free)
+	key := connKey{held(mapping.ScalarFunctionBindGetExtraInfo(bind)).(*function).db, mapping.ClientContextGetConnectionId(client)}
+	mapping.ScalarFunctionSetBindData(bind, hold(key.conn()), C.dorisgo_release)
 	mapping.ScalarFunctionSetBindDataCopy(bind, C.dorisgo_connection_copy)
 }
 
 //export dorisgo_connection_copy
-func dorisgo_connection_copy(id unsafe.Pointer) unsafe.Pointer {
-	return C.CBytes(unsafe.Slice((*byte)(id), unsafe.Sizeof(mapping.IdxT(0))))
-}
+func dorisgo_connection_copy(p unsafe.Pointer) unsafe.Pointer { return hold(held(p)) }

@@ -28,7 +28,6 @@ type function struct {
 
 // call is what a function is given for one chunk of rows.
 type call struct {
-	db     unsafe.Pointer
 	info   mapping.FunctionInfo
 	input  mapping.DataChunk
 	output mapping.Vector
@@ -46,7 +45,7 @@ func (c call) fail(message string) { mapping.ScalarFunctionSetError(c.info, mess
 func dorisgo_scalar(info, input, output unsafe.Pointer) {
 	caller, chunk := mapping.FunctionInfo{Ptr: info}, mapping.DataChunk{Ptr: input}
 	f := held(mapping.ScalarFunctionGetExtraInfo(caller)).(*function)
-	f.run(call{db: f.db, info: caller, input: chunk, output: mapping.Vector{Ptr: output}, rows: int(mapping.DataChunkGetSize(chunk))})
+	f.run(call{info: caller, input: chunk, output: mapping.Vector{Ptr: output}, rows: int(mapping.DataChunkGetSize(chunk))})
 }
 
 // scalar describes a function whose result has a type without parameters.

@@ -1,9 +1,7 @@
 package duck
 
 /*
-#include <stdlib.h>
-
-void dorisgo_free(void *);
+void dorisgo_release(void *);
 void dorisgo_random_bind(void *);
 void *dorisgo_random_start(void *);
 */
@@ -29,16 +27,10 @@ func drawFunction(name string) function {
 	return scalar(name, drawRandom, mapping.TypeDouble, mapping.TypeBigInt).with(bind)
 }
 
-// dorisgo_free is a destructor for DuckDB to call. A pointer to free itself would have cgo declare it
-// without parameters, which conflicts with stdlib.h in C23.
-//
-//export dorisgo_free
-func dorisgo_free(p unsafe.Pointer) { C.free(p) }
-
 //export dorisgo_random_bind
 func dorisgo_random_bind(info unsafe.Pointer) {
 	bind := mapping.BindInfo{Ptr: info}
-	mapping.ScalarFunctionSetBindData(bind, dorisgo_random_start(nil), C.dorisgo_free)
+	mapping.ScalarFunctionSetBindData(bind, dorisgo_random_start(nil), C.dorisgo_release)
 	mapping.ScalarFunctionSetBindDataCopy(bind, C.dorisgo_random_start)
 }
 
@@ -46,10 +38,10 @@ func dorisgo_random_bind(info unsafe.Pointer) {
 // or of a copy of it.
 //
 //export dorisgo_random_start
-func dorisgo_random_start(unsafe.Pointer) unsafe.Pointer { return C.calloc(1, 8) }
+func dorisgo_random_start(unsafe.Pointer) unsafe.Pointer { return hold(new(atomic.Uint64)) }
 
 func drawRandom(c call) {
-	rows := (*atomic.Uint64)(mapping.ScalarFunctionGetBindData(c.info))
+	rows := held(mapping.ScalarFunctionGetBindData(c.info)).(*atomic.Uint64)
 	n := uint64(c.rows)
 	from := rows.Add(n) - n
 	seeds, out := c.arg(0).data, mapping.VectorGetData(c.output)
