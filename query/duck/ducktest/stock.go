@@ -2,7 +2,6 @@
 package ducktest
 
 import (
-	"encoding/binary"
 	"errors"
 	"unsafe"
 
@@ -61,23 +60,12 @@ func (s *Stock) Texts(query string) (out []string, err error) {
 			}
 			data := mapping.VectorGetData(mapping.DataChunkGetVector(chunk, 0))
 			for i := range mapping.DataChunkGetSize(chunk) {
-				out = append(out, text(unsafe.Add(data, 16*uintptr(i))))
+				out = append(out, mapping.StringTData((*mapping.StringT)(unsafe.Add(data, 16*uintptr(i)))))
 			}
 			mapping.DestroyDataChunk(&chunk)
 		}
 	})
 	return out, err
-}
-
-// text reads a string of a vector: its length and then the bytes, or, if they
-// are more than 12, four of them and where they are.
-func text(p unsafe.Pointer) string {
-	head := (*[16]byte)(p)
-	n := binary.LittleEndian.Uint32(head[:4])
-	if n <= 12 {
-		return string(head[4 : 4+n])
-	}
-	return string(unsafe.Slice(*(**byte)(unsafe.Pointer(&head[8])), n))
 }
 
 func (s *Stock) run(query string, f func(*mapping.Result)) error {
