@@ -2,21 +2,16 @@ package translate
 
 import (
 	"slices"
-	"sync"
+
+	lru "github.com/hashicorp/golang-lru/v2"
 
 	"dorisgo/meta"
 	"dorisgo/sql/logical"
 	"dorisgo/value"
 )
 
-// maxRollups bounds recentRollups, which starts over when it is full.
-const maxRollups = 256
-
 // recentRollups spares queries the translation of views, which would add a third to the time of a selective one.
-var recentRollups struct {
-	sync.Mutex
-	of map[rollupKey]*logical.Rollup
-}
+var recentRollups, _ = lru.New[rollupKey, *logical.Rollup](256) // the size is positive
 
 // rollupKey has all that the nodes of a Rollup depend on.
 type rollupKey struct {
@@ -35,9 +30,7 @@ func (b *binder) cachedRollup(v *meta.Table, src *logical.Source) (*logical.Roll
 		return b.rollupOf(v, src) // each statement numbers the paths in its own way
 	}
 	key := rollupKey{v.View, v.ID, v.Base.SchemaVersion, src.Ident.Name}
-	recentRollups.Lock()
-	defer recentRollups.Unlock()
-	if r := recentRollups.of[key]; r != nil {
+	if r, ok := recentRollups.Get(key); ok {
 		return r, nil
 	}
 	// A source of its own keeps the statement and the table's partitions out of the cache.
@@ -45,9 +38,8 @@ func (b *binder) cachedRollup(v *meta.Table, src *logical.Source) (*logical.Roll
 	alike, _ := own.tree.Scan(&logical.TableRef{Table: &meta.Table{Columns: v.Base.Columns}})
 	alike.Ident = src.Ident
 	r, err := own.rollupOf(v, alike)
-	if len(recentRollups.of)%maxRollups == 0 {
-		recentRollups.of = map[rollupKey]*logical.Rollup{}
+	if err == nil {
+		recentRollups.Add(key, r)
 	}
-	recentRollups.of[key] = r
 	return r, err
 }
