@@ -2,7 +2,6 @@ package translate
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 	"strings"
 
@@ -121,25 +120,17 @@ func onlyProjects(s *syntax.Select) bool {
 }
 
 // sourcesUntil are the sources of s and of the scopes around it that lie inside end, which may be nil.
-func (s *scope) sourcesUntil(end *scope) iter.Seq[*logical.Source] {
-	return func(yield func(*logical.Source) bool) {
-		for in := s; in != end; in = in.parent {
-			for _, src := range in.Sources {
-				if !yield(src) {
-					return
-				}
-			}
-		}
+func (s *scope) sourcesUntil(end *scope) (sources []*logical.Source) {
+	for in := s; in != end; in = in.parent {
+		sources = append(sources, in.Sources...)
 	}
+	return sources
 }
 
 // contested reports whether a bare name in s could come to mean the column of another source.
 func (s *scope) contested() bool {
-	n, stored := 0, false
-	for src := range s.sourcesUntil(nil) {
-		n, stored = n+1, stored || src.Stored != nil
-	}
-	return n > 1 && stored
+	sources := s.sourcesUntil(nil)
+	return len(sources) > 1 && slices.ContainsFunc(sources, func(src *logical.Source) bool { return src.Stored != nil })
 }
 
 func (p *pins) use(cols ...*logical.Column) {
@@ -154,8 +145,8 @@ func (p *pins) use(cols ...*logical.Column) {
 	}
 }
 
-func (p *pins) closeAll(sources iter.Seq[*logical.Source], except *logical.Source) {
-	for src := range sources {
+func (p *pins) closeAll(sources []*logical.Source, except *logical.Source) {
+	for _, src := range sources {
 		if src != except {
 			p.closed[src.Stored] = true
 		}
@@ -180,7 +171,7 @@ func (p *pins) refer(n *syntax.Column, c *logical.Column, s, in *scope) referenc
 		r.qualify = true
 	}
 	// Of two sources with one name, a closed one gets another.
-	for src := range s.sourcesUntil(in.parent) {
+	for _, src := range s.sourcesUntil(in.parent) {
 		if src != c.Source && src.Named(n.DB, alias) {
 			p.closed[cmp.Or(src.Stored, c.Source.Stored)] = true
 		}
@@ -225,7 +216,7 @@ func (p *pins) noteAlias(n *syntax.Column, s, in *scope) {
 	p.closeAll(s.sourcesUntil(in), nil)
 	// After GROUP BY, only a grouped column beats an alias.
 	if in.mode == noAlias || in.mode == aliasLast && in.groups == nil {
-		p.closeAll(slices.Values(in.Sources), nil)
+		p.closeAll(in.Sources, nil)
 	}
 	p.use(columnsNamed(in.Sources, n.Name)...) // the alias may count only because these are ambiguous
 }
@@ -266,7 +257,7 @@ func (p *pins) noteUsing(j *syntax.Join, names []string, lefts, rights []*logica
 			cols := columnsNamed(side, name)
 			p.use(cols...)
 			if len(cols) == 1 { // several have been merged before
-				p.closeAll(slices.Values(side), cols[0].Source)
+				p.closeAll(side, cols[0].Source)
 			}
 		}
 	}
