@@ -11,11 +11,11 @@ import (
 // historyName is what the texts of this file call a history table. No table can have it.
 const historyName = "/history"
 
-// historyCatalog is onlyTable with a history table.
-type historyCatalog struct{ base, history *meta.Table }
+// baseCatalog is the Catalog of a materialized view, in which every name but historyName means its table.
+type baseCatalog struct{ base, history *meta.Table }
 
 // Table implements Catalog.
-func (c historyCatalog) Table(_, name string) (*meta.Table, bool) {
+func (c baseCatalog) Table(_, name string) (*meta.Table, bool) {
 	if name == historyName {
 		return c.history, true
 	}
@@ -34,7 +34,7 @@ func historyRows(h *meta.History) string {
 // withHistory is viewQuery for a materialized view that has a history.
 func (b *binder) withHistory(db string, v *meta.Table) *logical.Query {
 	h, env := v.History(), b.env.ofMaterialized(db, v)
-	c := historyCatalog{new(*v.Base), h.Table(v.Name + meta.HistorySuffix)}
+	c := baseCatalog{new(*v.Base), h.Table(v.Name + meta.HistorySuffix)}
 	c.base.WithHistory.HistoryID, c.history.WithHistory.HistoryID, c.history.DBID, env.Catalog = h.TableID, h.TableID, v.DBID, c
 	// These partitions serve estimates and EXPLAIN. The plan takes them again, from one state.
 	c.base.Partitions = v.Base.WithPending(h.TableID)
@@ -54,7 +54,7 @@ func (b *binder) withHistory(db string, v *meta.Table) *logical.Query {
 // a number. They come from one expired partition of the view's table, or from several of the history table.
 func HistoryCopy(v, history *meta.Table, number int64, from []*meta.Partition, level func() uint32) (_ *Translated, err error) {
 	defer catch(&err)
-	env, c, rows := (&Env{FeatureLevel: level}).ofMaterialized("db", v), historyCatalog{new(*v.Base), history}, v.History().Partial
+	env, c, rows := (&Env{FeatureLevel: level}).ofMaterialized("db", v), baseCatalog{new(*v.Base), history}, v.History().Partial
 	c.base.WithHistory, env.Catalog = meta.HistoryRead{HistoryID: history.ID, Only: from[0].ID}, c
 	if len(from) > 1 {
 		names := make([]string, len(from))

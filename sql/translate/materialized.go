@@ -16,16 +16,10 @@ import (
 	"dorisgo/value"
 )
 
-// onlyTable is a Catalog in which every name means one table.
-type onlyTable struct{ table *meta.Table }
-
-// Table implements Catalog.
-func (c onlyTable) Table(_, _ string) (*meta.Table, bool) { return c.table, true }
-
 // ofMaterialized is the Env of a materialized view's text, which means the same in every session.
 func (env *Env) ofMaterialized(db string, v *meta.Table) *Env {
 	zone := must(value.ParseZone(v.View.Materialized.Zone))
-	return &Env{Catalog: onlyTable{v.Base}, DB: db, Now: time.Time{}.In(zone), Hides: env.Hides, Changed: env.Changed, FeatureLevel: env.FeatureLevel, Ended: env.Ended, ofStoredView: v.View.Query != ""}
+	return &Env{Catalog: baseCatalog{base: v.Base}, DB: db, Now: time.Time{}.In(zone), Hides: env.Hides, Changed: env.Changed, FeatureLevel: env.FeatureLevel, Ended: env.Ended, ofStoredView: v.View.Query != ""}
 }
 
 // viewQuery translates the query of a view that is read by its name.
