@@ -67,25 +67,16 @@ func ofOneType(most int, build rule) entry {
 }
 
 // unionOf has each element of some arrays once, in the order of their first appearance.
-func unionOf(t *Translator, a ...Value) (column, error) {
-	all, err := arrayConcat(t, a)
-	return column{t.tokensOf(all, distinctElements.name), a[0].Type.Members()[0].Type}, err
+func unionOf(t *Translator, a ...Value) column {
+	all, _ := arrayConcat(t, a) // they are arrays of one type
+	return column{t.tokensOf(all, distinctElements.name), a[0].Type.Members()[0].Type}
 }
 
-func arrayUnion(t *Translator, a []Value) (Value, error) {
-	c, err := unionOf(t, a...)
-	if err != nil {
-		return Value{}, err
-	}
-	return c.arrayOnce()
-}
+func arrayUnion(t *Translator, a []Value) (Value, error) { return unionOf(t, a...).arrayOnce() }
 
 // arrayExcept takes what the first array adds to the second. A search for each element would take quadratic time.
 func arrayExcept(t *Translator, a []Value) (Value, error) {
-	c, err := unionOf(t, a[1], a[0])
-	if err != nil {
-		return Value{}, err
-	}
+	c := unionOf(t, a[1], a[0])
 	c.tokens = expr.SQL("list_slice($1, len($2) + 1, -1)", c.tokens, t.tokensOf(a[1], distinctElements.name))
 	return c.arrayOnce()
 }
