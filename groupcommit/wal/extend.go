@@ -46,7 +46,7 @@ func (m *Manager) FramesAfter(label string, after Position) ([]byte, error) {
 			}
 			return nil, err
 		}
-		frames = append(append(frames, zeros[:frameHeader]...), r.rest...)
+		frames = append(append(frames, make([]byte, frameHeader)...), r.rest...)
 		sealFrame(frames[start:], r.seed, before)
 	}
 	return frames, nil
@@ -94,7 +94,7 @@ func (m *Manager) Extend(path string, fetch func(Position) ([]byte, error)) (add
 			return added, fmt.Errorf("the frames for offset %d of %s do not continue the file", end.Offset, path)
 		}
 		if next.Offset > size {
-			frames = slices.Concat(frames, zeros[:blocks(next.Offset)-next.Offset])
+			frames = slices.Concat(frames, make([]byte, blocks(next.Offset)-next.Offset))
 			m.charge(path, blocks(next.Offset)-size)
 			size = blocks(next.Offset)
 		}

@@ -3,6 +3,8 @@ package wal
 import (
 	"encoding/binary"
 	"hash/crc32"
+
+	"dorisgo/internal/bin"
 )
 
 // frameHeader is the length of the header before each payload: payload length,
@@ -33,24 +35,11 @@ func appendRecord(dst []byte, id [16]byte, rows int, encoded []byte) []byte {
 func recordBound(n int) int64 { return int64(n) + 16 + 10 + 5 }
 
 func parseRecord(p []byte) (rec Record, rest []byte, ok bool) {
-	if len(p) < 16 {
-		return Record{}, nil, false
-	}
-	copy(rec.RequestID[:], p)
-	p = p[16:]
-	rows, n := binary.Uvarint(p)
-	if n <= 0 || rows > 1<<40 {
-		return Record{}, nil, false
-	}
-	p = p[n:]
-	size, n := binary.Uvarint(p)
-	if n <= 0 || size > uint64(len(p)-n) {
-		return Record{}, nil, false
-	}
-	p = p[n:]
-	rec.Rows = int(rows)
-	rec.Encoded = p[:size:size]
-	return rec, p[size:], true
+	r := bin.NewReader(p)
+	copy(rec.RequestID[:], r.Bytes(len(rec.RequestID)))
+	rec.Rows = int(r.AtMost(1 << 40))
+	rec.Encoded = r.Bytes(int(r.AtMost(int64(len(p)))))
+	return rec, r.Bytes(r.Len()), r.Err() == nil
 }
 
 // sealFrame fills in the frame header at the start of buf, whose payload

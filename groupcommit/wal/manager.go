@@ -264,11 +264,7 @@ func (m *Manager) forget(path string) {
 	file := m.files[path]
 	delete(m.files, path)
 	if d := m.dirOf(path); file != nil && d != nil {
-		size := file.size.Load()
-		d.used.Add(-size)
-		if file.isCopy {
-			d.copies.Add(-size)
-		}
+		file.grow(d, -file.size.Load())
 	}
 }
 

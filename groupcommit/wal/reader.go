@@ -76,7 +76,7 @@ func (r *Reader) readHeader() (Header, error) {
 	if !mend(prefix[:], func() bool {
 		return string(prefix[:4]) == magic && crc32.Checksum(prefix[:12], castagnoli) == binary.LittleEndian.Uint32(prefix[12:])
 	}) {
-		return Header{}, r.noPrefix()
+		return Header{}, r.badHeader(0, "magic number or header prefix")
 	}
 	version := binary.LittleEndian.Uint16(prefix[4:])
 	if version == 0 || version > FormatVersion {
@@ -98,11 +98,7 @@ func (r *Reader) readHeader() (Header, error) {
 	if sum := crc32.Checksum(body[:n], castagnoli); sum != r.seed && oneByte(sum^r.seed) {
 		r.seed = sum // the checksum itself is damaged
 	} else if sum != r.seed && !mendBody(body[:n], sum^r.seed) {
-		if zero, err := r.zeroFrom(end); zero || err != nil {
-			// The header was never fsynced: no frame can follow, none does.
-			return Header{}, cmp.Or(err, ErrNoHeader)
-		}
-		return Header{}, fmt.Errorf("%w: header checksum", ErrDamaged)
+		return Header{}, r.badHeader(end, "header checksum")
 	}
 	h, err := parseBody(body[:n])
 	if err != nil {
@@ -114,34 +110,29 @@ func (r *Reader) readHeader() (Header, error) {
 	return h, nil
 }
 
-// noPrefix tells a file whose first block was never written from damage.
-func (r *Reader) noPrefix() error {
-	zero, err := r.zeroFrom(0)
-	switch {
-	case err != nil:
-		return err
-	case !zero:
-		return fmt.Errorf("%w: magic number or header prefix", ErrDamaged)
+// badHeader tells damage from a header that was never fsynced, which leaves nothing but zeros from off on.
+func (r *Reader) badHeader(off int64, what string) error {
+	if end, err := r.beforeZeros(off); err != nil || end == off {
+		return cmp.Or(err, ErrNoHeader)
 	}
-	return ErrNoHeader
+	return fmt.Errorf("%w: %s", ErrDamaged, what)
 }
 
-// zeroFrom says whether the file has nothing but zeros from off on.
-func (r *Reader) zeroFrom(off int64) (bool, error) {
+// beforeZeros is where the zeros at the end of the file begin, or off if that is later.
+func (r *Reader) beforeZeros(off int64) (int64, error) {
 	var chunk [4096]byte
-	for ; off < r.size; off += int64(len(chunk)) {
-		p := chunk[:min(int64(len(chunk)), r.size-off)]
-		if err := r.readAt(p, off); err != nil {
-			return false, err
+	for end := r.size; end > off; {
+		p := chunk[:min(int64(len(chunk)), end-off)]
+		end -= int64(len(p))
+		if err := r.readAt(p, end); err != nil {
+			return 0, err
 		}
-		if !bytes.Equal(p, zeros[:len(p)]) {
-			return false, nil
+		if left := len(bytes.TrimRight(p, "\x00")); left > 0 {
+			return end + int64(left), nil
 		}
 	}
-	return true, nil
+	return off, nil
 }
-
-var zeros [4096]byte
 
 func (r *Reader) readAt(p []byte, off int64) error {
 	if n, err := r.f.ReadAt(p, off); err != nil && !(errors.Is(err, io.EOF) && n == len(p)) {
@@ -206,7 +197,7 @@ func (r *Reader) nextFrame() error {
 	if f == nil || f.before != r.before {
 		// A few zeros at the end of a cut file may be the length of a frame.
 		if r.padded && !(r.cut && r.size-r.off < frameHeader) {
-			if zero, err := r.zeroFrom(r.off); zero || err != nil {
+			if end, err := r.beforeZeros(r.off); err != nil || end == r.off {
 				return cmp.Or(err, io.EOF)
 			}
 		}
@@ -296,20 +287,8 @@ func (r *Reader) nextSound(off int64) (int64, error) {
 
 // lastByte is the end of the file without the zeros that may be padding.
 func (r *Reader) lastByte() (int64, error) {
-	end := r.size
 	if !r.padded {
-		return end, nil
+		return r.size, nil
 	}
-	var chunk [4096]byte
-	for end > r.off {
-		p := chunk[:min(int64(len(chunk)), end-r.off)]
-		if err := r.readAt(p, end-int64(len(p))); err != nil {
-			return 0, err
-		}
-		if left := len(bytes.TrimRight(p, "\x00")); left > 0 {
-			return end - int64(len(p)-left), nil
-		}
-		end -= int64(len(p))
-	}
-	return end, nil
+	return r.beforeZeros(r.off)
 }
