@@ -27,34 +27,30 @@ func (p *parked) claim() (err error) {
 	}
 	p.txnID.CompareAndSwap(0, tx.ID)
 	switch {
-	case p.witnessed && (state == StateCommitted || state == StateVisible || state == StateAborted):
+	case p.witnessed && (state == txn.Committed || state == txn.Visible || state == txn.Aborted):
 		return p.settle(tx.Incomplete && p.copyState(unsound) != CopyEmpty)
-	case state == StateCommitted || state == StateVisible:
-		out := Outcome{State: txn.Committed}
-		if state == StateVisible {
-			out.State = txn.Visible
-		}
-		p.resolve(out, nil)
+	case state == txn.Committed || state == txn.Visible:
+		p.resolve(Outcome{State: state}, nil)
 		return p.drop()
-	case state == StateUnknown && p.rows == 0 && p.torn == nil && unsound != wal.Damaged:
+	case state == txn.Unknown && p.rows == 0 && p.torn == nil && unsound != wal.Damaged:
 		// It did not begin: the crash came after the file was made, or before.
 		p.dismissWitness()
 		p.removeLog()
 		p.t.forget(p.group)
 		p.on(walGone)
 		return nil
-	case state == StateUnknown:
+	case state == txn.Unknown:
 		return p.lose(wal.Unknown, errors.New("the cluster knows no such group"))
-	case state == StateAborted && unsound == wal.Empty && !tx.Incomplete:
+	case state == txn.Aborted && unsound == wal.Empty && !tx.Incomplete:
 		return p.drop()
 	case unsound != "":
 		// Its group record stays, so that nobody takes the rows for stored.
 		return p.lose(unsound, detail)
-	case state == StateAborted && p.rows == 0:
+	case state == txn.Aborted && p.rows == 0:
 		return p.drop()
-	case state == StateAborted:
+	case state == txn.Aborted:
 		return p.lose(wal.Aborted, errors.New("the group was aborted"))
-	case state == StateErased:
+	case tx.Erased:
 		if err := p.quarantine(wal.Erased, errors.New("the table was erased")); err != nil {
 			return err
 		}
@@ -65,7 +61,7 @@ func (p *parked) claim() (err error) {
 		}
 		p.on(walGone)
 		return nil
-	case state == StateRecycled:
+	case tx.Recycled:
 		p.on(tableDropped)
 		return errors.New("the table is in the recycle bin")
 	}

@@ -283,9 +283,9 @@ func (s *sink) Abort(ctx context.Context, t Txn, reason string) error {
 	return err
 }
 
-func (s *sink) TakeOver(ctx context.Context, r TakeOverRequest) (Txn, State, error) {
+func (s *sink) TakeOver(ctx context.Context, r TakeOverRequest) (Txn, txn.State, error) {
 	h := r.Header
-	var state State
+	var state txn.State
 	t, err := call(s, ctx, "TakeOver", Txn{Label: h.Label}, func() (Txn, error) {
 		db := s.state.DatabaseByName("d").ID
 		x := s.state.TxnByLabel(db, h.Label)
@@ -296,7 +296,7 @@ func (s *sink) TakeOver(ctx context.Context, r TakeOverRequest) (Txn, State, err
 			}
 		}
 		if x == nil {
-			return Txn{}, nil // StateUnknown
+			return Txn{}, nil // txn.Unknown
 		}
 		c := &meta.TakeOver{TxnID: x.ID, BackendID: s.id, BootEpoch: s.incarnation, Attempt: true, Spoiled: r.Copy == CopySpoiled || x.Witnessed() && r.Copy == CopySingle}
 		if err := s.state.MayTakeOver(c, r.Waited); err != nil {
@@ -309,22 +309,14 @@ func (s *sink) TakeOver(ctx context.Context, r TakeOverRequest) (Txn, State, err
 		if err != nil {
 			return Txn{}, err
 		}
-		recycled := s.state.Recycled(res.Txn.TableID)
-		switch {
-		case res.Txn.State == txn.Committed:
-			state = StateCommitted
-		case res.Txn.State == txn.Visible:
-			state = StateVisible
-		case res.Txn.State == txn.Aborted:
-			state = StateAborted
-		case s.state.Table(res.Txn.TableID) != nil:
-			state = StatePrepare
-		case recycled != nil && !recycled.Erased:
-			state = StateRecycled
-		default:
-			state = StateErased
+		state = res.Txn.State
+		tx := Txn{ID: res.Txn.ID, Label: res.Txn.Label, OwnerEpoch: res.Txn.Owner.OwnerEpoch, Incomplete: res.Txn.Group.Lost}
+		if s.state.Table(res.Txn.TableID) == nil {
+			bin := s.state.Recycled(res.Txn.TableID)
+			tx.Recycled = bin != nil && !bin.Erased
+			tx.Erased = !tx.Recycled
 		}
-		return Txn{ID: res.Txn.ID, Label: res.Txn.Label, OwnerEpoch: res.Txn.Owner.OwnerEpoch, Incomplete: res.Txn.Group.Lost}, nil
+		return tx, nil
 	})
 	return t, state, err
 }

@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit/wal"
+	"dorisgo/meta/txn"
 )
 
 // askEvery is how often a holder asks about a group that the other one has, or about which
@@ -14,7 +15,7 @@ import (
 const askEvery = time.Second
 
 // ask tries to take the group over. unsound is what inspect found.
-func (p *parked) ask(unsound wal.Reason) (Txn, State, error) {
+func (p *parked) ask(unsound wal.Reason) (Txn, txn.State, error) {
 	m := p.t.m
 	r := TakeOverRequest{Header: &p.header, Copy: p.copyState(unsound), Torn: p.torn != nil || p.unsure && p.witnessed}
 	if !p.blockedSince.IsZero() {
@@ -23,9 +24,6 @@ func (p *parked) ask(unsound wal.Reason) (Txn, State, error) {
 	ctx, cancel := context.WithTimeout(m.ctx, callTimeout)
 	defer cancel()
 	tx, state, err := m.sink.TakeOver(ctx, r)
-	if doriserr.Is(err, doriserr.TxnNotFound) {
-		state, err = StateUnknown, nil
-	}
 	blocked := doriserr.Is(err, doriserr.Blocked)
 	switch {
 	case err == nil:
@@ -33,7 +31,7 @@ func (p *parked) ask(unsound wal.Reason) (Txn, State, error) {
 	case blocked && p.blockedSince.IsZero():
 		p.blockedSince = time.Now()
 	}
-	if err == nil && state == StatePrepare && p.origin != 0 && p.txnID.Load() == 0 {
+	if err == nil && state == txn.Prepare && !tx.Recycled && !tx.Erased && p.origin != 0 && p.txnID.Load() == 0 {
 		m.counters.TakeOvers.Add(1)
 		p.logger().Warn("taking over a group from its origin", "origin", p.origin, "rows", p.rows)
 	}

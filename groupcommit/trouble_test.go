@@ -17,6 +17,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit/wal"
 	"dorisgo/meta"
+	"dorisgo/meta/txn"
 )
 
 // rewritable is a sink that counts writes, and stores none.
@@ -95,32 +96,36 @@ func faulty(fs vfs.FS, kind errorfs.OpKind, broken *atomic.Bool) vfs.FS {
 // answers is a sink whose take-overs find one state.
 type answers struct {
 	Sink
-	state State
+	state            txn.State
+	recycled, erased bool
 }
 
-func (s answers) TakeOver(ctx context.Context, r TakeOverRequest) (Txn, State, error) {
+func (s answers) TakeOver(ctx context.Context, r TakeOverRequest) (Txn, txn.State, error) {
 	tx, _, err := s.Sink.TakeOver(ctx, r)
+	tx.Recycled, tx.Erased = s.recycled, s.erased
 	return tx, s.state, err
 }
 
 func TestAFoundWALSurvivesDiskErrors(t *testing.T) {
 	for name, tc := range map[string]struct {
-		fails errorfs.OpKind
-		state State
-		rows  []int64
-		kept  wal.Reason
+		fails  errorfs.OpKind
+		state  txn.State
+		erased bool
+		rows   []int64
+		kept   wal.Reason
 	}{
-		"it cannot be read":        {errorfs.OpOpen, StatePrepare, ints(0, 10), ""},
-		"it cannot be quarantined": {errorfs.OpRename, StateUnknown, nil, wal.Unknown},
-		"nor when it is erased":    {errorfs.OpRename, StateErased, nil, wal.Erased},
-		"it cannot be removed":     {errorfs.OpRemove, StateCommitted, nil, ""},
+		"it cannot be read":                      {errorfs.OpOpen, txn.Prepare, false, ints(0, 10), ""},
+		"it cannot be quarantined":               {errorfs.OpRename, txn.Unknown, false, nil, wal.Unknown},
+		"nor when it is erased":                  {errorfs.OpRename, txn.Prepare, true, nil, wal.Erased},
+		"it cannot be removed":                   {errorfs.OpRemove, txn.Committed, false, nil, ""},
+		"nor when it is erased after its commit": {errorfs.OpRemove, txn.Committed, true, nil, ""},
 	} {
 		bubble(t, func(t *testing.T) {
 			f := newFSM(t)
 			fs, _ := crashWith(t, f, nil)
 			var broken atomic.Bool
 			n := start(t, faulty(fs, tc.fails, &broken), f, func(_ *node, o *Options) {
-				o.Sink = answers{o.Sink, tc.state}
+				o.Sink = answers{Sink: o.Sink, state: tc.state, erased: tc.erased}
 				broken.Store(true)
 			})
 			defer n.end()
@@ -151,7 +156,7 @@ func TestAWALOfARecycledTableWaits(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		f := newFSM(t)
 		fs, _ := crashWith(t, f, nil)
-		n := start(t, fs, f, func(_ *node, o *Options) { o.Sink = answers{o.Sink, StateRecycled} })
+		n := start(t, fs, f, func(_ *node, o *Options) { o.Sink = answers{Sink: o.Sink, state: txn.Prepare, recycled: true} })
 		defer n.end()
 		time.Sleep(time.Hour)
 		synctest.Wait() // a replay is due at this very moment

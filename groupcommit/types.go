@@ -127,6 +127,8 @@ type Txn struct {
 	// Incomplete, after a take-over that found the group decided, says that acknowledged rows
 	// are missing from it.
 	Incomplete bool
+	// Recycled and Erased, after a take-over, say that the table is in the recycle bin, or gone for good.
+	Recycled, Erased bool
 	// BeginFSM is when it began, by the FSM's clock; 0 after a take-over.
 	BeginFSM int64
 	// Claim names the tokens of its commit; nil without any.
@@ -195,24 +197,6 @@ type Outcome struct {
 	Backlog time.Duration
 }
 
-// State is what the FSM says of a group whose WAL was found.
-type State uint8
-
-// The states.
-const (
-	// StateUnknown: the FSM knows no such group.
-	StateUnknown State = iota
-	// StatePrepare: taken over, to be replayed.
-	StatePrepare
-	StateCommitted
-	StateVisible
-	StateAborted
-	// StateErased: the group's table was erased for good.
-	StateErased
-	// StateRecycled: its table is in the recycle bin; the WAL waits, uncounted.
-	StateRecycled
-)
-
 // Sink is the way to transactions and replicas. Its methods are called
 // concurrently, and return soon after their context ends.
 //
@@ -239,7 +223,8 @@ type Sink interface {
 	Abort(ctx context.Context, t Txn, reason string) error
 	// TakeOver makes the caller the owner of a group: what it writes replaces what
 	// was written before. Blocked leaves the group to its other holder for now.
-	TakeOver(ctx context.Context, r TakeOverRequest) (Txn, State, error)
+	// The state is txn.Unknown if the FSM knows no such group.
+	TakeOver(ctx context.Context, r TakeOverRequest) (Txn, txn.State, error)
 	// Convert maps rows of a WAL, whose columns are h.Columns, to the table's
 	// present schema by column id. That schema is at least as new as at t's take-over.
 	Convert(ctx context.Context, t Txn, h *wal.Header, rows *block.Block) (*meta.Table, *block.Block, error)

@@ -106,7 +106,7 @@ var walCopies = [...]fepb.WalCopy{
 }
 
 // TakeOver implements groupcommit.Sink.
-func (g Groups) TakeOver(ctx context.Context, ask groupcommit.TakeOverRequest) (groupcommit.Txn, groupcommit.State, error) {
+func (g Groups) TakeOver(ctx context.Context, ask groupcommit.TakeOverRequest) (groupcommit.Txn, txn.State, error) {
 	h := ask.Header
 	r := &fepb.TakeOverRequest{
 		BackendId: g.id.BackendID, BootEpoch: g.id.BootEpoch,
@@ -121,28 +121,16 @@ func (g Groups) TakeOver(ctx context.Context, ask groupcommit.TakeOverRequest) (
 	}
 	reply, err := peer.Ask(ctx, g.leader, fepb.FrontendClient.TakeOver, r)
 	if doriserr.Is(err, doriserr.TxnNotFound) {
-		return groupcommit.Txn{}, groupcommit.StateUnknown, nil
+		return groupcommit.Txn{}, txn.Unknown, nil
 	}
 	if err != nil {
 		return groupcommit.Txn{}, 0, err
 	}
 	tx := Txn{ID: reply.TxnId, Label: reply.Label, OwnerEpoch: reply.OwnerEpoch, TableEpoch: reply.TableEpoch, TableIndex: reply.TableIndex, Incomplete: reply.Lost}
 	tx.Replay = true
-	switch txn.State(reply.State) {
-	case txn.Committed:
-		return tx, groupcommit.StateCommitted, nil
-	case txn.Visible:
-		return tx, groupcommit.StateVisible, nil
-	case txn.Aborted:
-		return tx, groupcommit.StateAborted, nil
-	}
-	switch reply.Table {
-	case fepb.TableFate_TABLE_RECYCLED:
-		return tx, groupcommit.StateRecycled, nil
-	case fepb.TableFate_TABLE_ERASED:
-		return tx, groupcommit.StateErased, nil
-	}
-	return tx, groupcommit.StatePrepare, nil
+	tx.Recycled = reply.Table == fepb.TableFate_TABLE_RECYCLED
+	tx.Erased = reply.Table == fepb.TableFate_TABLE_ERASED
+	return tx, txn.State(reply.State), nil
 }
 
 // Convert implements groupcommit.Sink.

@@ -89,16 +89,16 @@ func TestGroupAbort(t *testing.T) {
 
 func TestGroupTakeOver(t *testing.T) {
 	for _, tc := range []struct {
-		state txn.State
-		fate  fepb.TableFate
-		want  groupcommit.State
+		state            txn.State
+		fate             fepb.TableFate
+		recycled, erased bool
 	}{
-		{txn.Prepare, fepb.TableFate_TABLE_LIVES, groupcommit.StatePrepare},
-		{txn.Prepare, fepb.TableFate_TABLE_RECYCLED, groupcommit.StateRecycled},
-		{txn.Prepare, fepb.TableFate_TABLE_ERASED, groupcommit.StateErased},
-		{txn.Committed, fepb.TableFate_TABLE_RECYCLED, groupcommit.StateCommitted},
-		{txn.Visible, fepb.TableFate_TABLE_ERASED, groupcommit.StateVisible},
-		{txn.Aborted, fepb.TableFate_TABLE_ERASED, groupcommit.StateAborted},
+		{txn.Prepare, fepb.TableFate_TABLE_LIVES, false, false},
+		{txn.Prepare, fepb.TableFate_TABLE_RECYCLED, true, false},
+		{txn.Prepare, fepb.TableFate_TABLE_ERASED, false, true},
+		{txn.Committed, fepb.TableFate_TABLE_RECYCLED, true, false},
+		{txn.Visible, fepb.TableFate_TABLE_ERASED, false, true},
+		{txn.Aborted, fepb.TableFate_TABLE_ERASED, false, true},
 	} {
 		l := &leader{takeOver: func(r *fepb.TakeOverRequest) (*fepb.TakeOverReply, error) {
 			if r.DbId != 7 || r.Label != "l" || r.BackendId != 1 || r.BootEpoch != 5 {
@@ -107,7 +107,7 @@ func TestGroupTakeOver(t *testing.T) {
 			return &fepb.TakeOverReply{State: int32(tc.state), OwnerEpoch: 3, Label: "l", TxnId: 9, Table: tc.fate}, nil
 		}}
 		tx, state, err := Groups{Sink: newSink(l, nil)}.TakeOver(t.Context(), groupcommit.TakeOverRequest{Header: &wal.Header{DBID: 7, Label: "l"}})
-		if err != nil || state != tc.want || tx != (groupcommit.Txn{ID: 9, Label: "l", OwnerEpoch: 3, Replay: true}) {
+		if err != nil || state != tc.state || tx != (groupcommit.Txn{ID: 9, Label: "l", OwnerEpoch: 3, Replay: true, Recycled: tc.recycled, Erased: tc.erased}) {
 			t.Errorf("%s, %s: %+v, %d, %v", tc.state, tc.fate, tx, state, err)
 		}
 	}
@@ -121,7 +121,7 @@ func TestGroupTakeOver(t *testing.T) {
 	} {
 		l := &leader{takeOver: func(*fepb.TakeOverRequest) (*fepb.TakeOverReply, error) { return nil, tc.err }}
 		_, state, err := Groups{Sink: newSink(l, nil)}.TakeOver(t.Context(), groupcommit.TakeOverRequest{Header: &wal.Header{DBID: 7, Label: "l"}})
-		if tc.want == 0 && (err != nil || state != groupcommit.StateUnknown) || tc.want != 0 && !doriserr.Is(err, tc.want) {
+		if tc.want == 0 && (err != nil || state != txn.Unknown) || tc.want != 0 && !doriserr.Is(err, tc.want) {
 			t.Errorf("%v: %d, %v", tc.err, state, err)
 		}
 	}

@@ -6,7 +6,7 @@ var witnessMutations = []mutation{
 	{"two-copies: a witness checks the chain", "groupcommit/wal/copy.go", `sent != [frameHeader]byte(frame)`, `len(sent) == 0`, "groupcommit/wal", "TestACopyChecksWhatItIsSent"},
 	{"two-copies: an idle group is sealed too", "groupcommit/mirror.go", `b.sealFor(SealWitness)`, ``, "groupcommit", "TestAFailedWitnessFailsNoLoad"},
 	{"two-copies: another holder's commit proves nothing", "groupcommit/holder.go", `p.resolve(Outcome{}, unknownAsync())`, `p.resolve(Outcome{}, nil)`, "groupcommit", "TestAnotherHoldersCommitProvesNothing"},
-	{"two-copies: nor does it for a repeat with a token", "groupcommit/claim.go", `case p.witnessed && (state == StateCommitted || state == StateVisible || `, `case p.witnessed && (`, "groupcommit", "TestAFoundCopyAnswersNoRepeat"},
+	{"two-copies: nor does it for a repeat with a token", "groupcommit/claim.go", `case p.witnessed && (state == txn.Committed || state == txn.Visible || `, `case p.witnessed && (`, "groupcommit", "TestAFoundCopyAnswersNoRepeat"},
 	{"two-copies: the begin names the incarnation that has the file", "meta/witness.go", `w.BootEpoch != c.WitnessBootEpoch`, `false`, "groupcommit", "TestAWitnessIsLostBeforeTheBegin"},
 	{"holders-take-over: a closed copy refuses frames", "groupcommit/witness/server.go", `key.refuse(ErrExpired)`, `send(key.conn, message{kind: Stored, id: key.id})`, "groupcommit", "TestAFrameAfterTheCloseIsNotAcknowledged"},
 	{"holders-take-over: the witness's catalog may lack a column", "be/sink/group.go", `ok && t.ModIndex >= index`, `ok`, "be/sink", "TestConvertDropsNoNewColumn"},
