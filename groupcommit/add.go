@@ -46,7 +46,7 @@ func (m *Manager) Add(ctx context.Context, l *Load) (Ack, error) {
 			return Ack{}, err
 		}
 		m.added(l, &j)
-		if ack, err := j.wait(ctx); !j.orphaned() {
+		if ack, err := j.Wait(ctx); !j.orphaned() {
 			return ack, err
 		}
 	}
@@ -57,7 +57,7 @@ func (m *Manager) Add(ctx context.Context, l *Load) (Ack, error) {
 const joinTimeout = 30 * time.Second
 
 // added tells of a load that has its place.
-func (m *Manager) added(l *Load, j *joined) {
+func (m *Manager) added(l *Load, j *Joined) {
 	if j.repeat {
 		m.counters.Repeats.Add(1)
 		return // it keeps its rows, since the first try may fail
@@ -69,8 +69,8 @@ func (m *Manager) added(l *Load, j *joined) {
 	m.counters.Rows.Add(int64(l.Rows))
 }
 
-// joined is a load that has its place, or the repeat of one.
-type joined struct {
+// Joined is a load that has its place, or the repeat of one.
+type Joined struct {
 	g        *group
 	rows     int          // 0: all of the group's
 	pending  *wal.Pending // nil if sync, or on disk for long
@@ -84,7 +84,7 @@ type joined struct {
 
 // join finds the place of a load. Until it returns without an error nothing of
 // the load is anywhere.
-func (t *table) join(ctx context.Context, l *Load) (joined, error) {
+func (t *table) join(ctx context.Context, l *Load) (Joined, error) {
 	async, switched := l.Async, l.Switched
 	if async && l.bytes() >= t.m.wals.Available()/10*8 {
 		async, switched = false, SyncWALSpace
@@ -106,69 +106,77 @@ func (t *table) join(ctx context.Context, l *Load) (joined, error) {
 		case errors.Is(err, errNextGroup) || errors.Is(err, wal.ErrDead) || errors.Is(err, block.ErrFull):
 			// That group is sealed; the next one takes the load.
 		default:
-			return joined{}, err
+			return Joined{}, err
 		}
 	}
 }
 
-// tryJoin appends the load to the open group, or says for which one to wait.
-func (t *table) tryJoin(l *Load, async bool) (j joined, wait *opening, err error) {
-	t.m.decoded(l, func(l *Load) { j, wait, err = t.place(l, async) })
+// tryJoin appends the load to the open group, or says for which one to wait. It decodes the load first, if that is worth it.
+func (t *table) tryJoin(l *Load, async bool) (Joined, *opening, error) {
+	if l.Block != nil || l.Rows < manyRows || l.bytes() > mostDecodedBytes {
+		return t.place(l, async)
+	}
+	d := decodedLoads.Get().(*decodedLoad)
+	d.Load = *l
+	_ = d.decode(t.m.log) // queue.append refuses what cannot be read
+	j, wait, err := t.place(&d.Load, async)
+	d.Load = Load{}
+	decodedLoads.Put(d)
 	return j, wait, err
 }
 
 // place is the part of tryJoin that takes the table's lock.
-func (t *table) place(l *Load, async bool) (j joined, wait *opening, err error) {
+func (t *table) place(l *Load, async bool) (j Joined, wait *opening, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if j, err := t.repeat(l); j.repeat || err != nil {
 		return j, nil, err
 	}
 	if t.m.stopping() {
-		return joined{}, nil, errStopping
+		return Joined{}, nil, errStopping
 	}
 	if limit := t.m.maxWALs.Load(); async && limit > 0 && int64(t.waiting()) >= limit {
-		return joined{}, nil, doriserr.New(doriserr.ExceededLimit, "Too many group commit async WALs for table %s", l.Table.Name)
+		return Joined{}, nil, doriserr.New(doriserr.ExceededLimit, "Too many group commit async WALs for table %s", l.Table.Name)
 	}
 	if async && !t.noWAL.IsZero() && time.Since(t.noWAL) < noWALPause {
-		return joined{}, nil, t.whyNoWAL
+		return Joined{}, nil, t.whyNoWAL
 	}
 	now := time.Now()
 	q, wait := t.queueFor(l, async, now)
 	if q == nil {
 		wait.waiters++
-		return joined{}, wait, nil
+		return Joined{}, wait, nil
 	}
 	if err := cmp.Or(q.txn.Admits(l.BeginBy), txn.CheckFence(l.FirstAutoID, q.txn.AutoFence)); err != nil {
-		return joined{}, nil, err
+		return Joined{}, nil, err
 	}
 	if q.draft != nil {
 		q.draft.AddAutoID(l.FirstAutoID)
 	}
 	p, err := q.append(l, now)
 	if err != nil {
-		return joined{}, nil, err
+		return Joined{}, nil, err
 	}
 	if !async && (l.Async || l.Switched != "" || l.Urgent) {
 		q.want() // its client expects no wait
 	}
-	return joined{g: q.group, rows: l.Rows, pending: p, key: l.Token.Key}, nil, nil
+	return Joined{g: q.group, rows: l.Rows, pending: p, key: l.Token.Key}, nil, nil
 }
 
 // repeat finds an earlier try of the load that can answer it; without one the result is
 // zero. t.mu is held.
-func (t *table) repeat(l *Load) (joined, error) {
+func (t *table) repeat(l *Load) (Joined, error) {
 	id := l.id()
 	token := txn.TokenOf(id[:])
 	for g, e := range t.find(id) {
-		j := joined{g: g, rows: int(e.rows), key: l.Token.Key, repeat: true, sync: !l.Async}
+		j := Joined{g: g, rows: int(e.rows), key: l.Token.Key, repeat: true, sync: !l.Async}
 		switch {
 		case j.orphaned(), g.resolved() && g.left[j.key] != nil:
 			continue
 		case token.Key != 0 && g.epoch < l.Table.Emptied:
 			continue // its commit will drop its rows
 		case e.sum != token.Sum:
-			return joined{}, (&txn.Holder{TxnID: g.txnID.Load(), Match: txn.OtherRows}).Err()
+			return Joined{}, (&txn.Holder{TxnID: g.txnID.Load(), Match: txn.OtherRows}).Err()
 		case g.log != nil:
 			j.pending = g.log.Last() // its frame, or a later one
 		case g.async && token.Key != 0 && !g.resolved():
@@ -176,7 +184,7 @@ func (t *table) repeat(l *Load) (joined, error) {
 			continue
 		case g.witnessed && (!g.resolved() || g.err != nil):
 			// The other copy may lack the record, and be the one that is committed.
-			return joined{}, unknownAsync()
+			return Joined{}, unknownAsync()
 		}
 		if j.sync && g.async {
 			for q := range t.queues() {
@@ -187,17 +195,17 @@ func (t *table) repeat(l *Load) (joined, error) {
 		}
 		return j, nil
 	}
-	return joined{}, nil
+	return Joined{}, nil
 }
 
 // orphaned reports whether j is a repeat that has to take the place of its first try, which
 // failed. With a token that is safe even if the outcome is unknown.
-func (j *joined) orphaned() bool {
+func (j *Joined) orphaned() bool {
 	return j.repeat && j.g.resolved() && j.g.err != nil && (j.key != 0 || !doriserr.Is(j.g.err, doriserr.Unknown))
 }
 
-// wait waits for what the load was promised.
-func (j *joined) wait(ctx context.Context) (Ack, error) {
+// Wait waits for what the load was promised; ctx is the load's deadline.
+func (j *Joined) Wait(ctx context.Context) (Ack, error) {
 	g, duplicate := j.g, j.repeat && j.key != 0
 	if g.async && !j.sync && j.awaitFrame(ctx) {
 		if j.delay > 0 {
@@ -229,7 +237,7 @@ func (j *joined) wait(ctx context.Context) (Ack, error) {
 
 // awaitFrame waits for the fsync of the load's frame. If the file dies, or the commit or
 // the deadline comes first, the group's outcome counts.
-func (j *joined) awaitFrame(ctx context.Context) (durable bool) {
+func (j *Joined) awaitFrame(ctx context.Context) (durable bool) {
 	if j.pending == nil {
 		return false // a start has found the frame, but its fsync may have failed, so it may be only in the page cache
 	}
@@ -243,7 +251,7 @@ func (j *joined) awaitFrame(ctx context.Context) (durable bool) {
 }
 
 // awaitDelay holds back the answer to a load whose rows are safe, but not so long that its client gives up.
-func (j *joined) awaitDelay(ctx context.Context) {
+func (j *Joined) awaitDelay(ctx context.Context) {
 	delay := j.delay
 	if deadline, ok := ctx.Deadline(); ok {
 		delay = min(delay, time.Until(deadline)/2)
@@ -271,23 +279,17 @@ func (t *table) awaitRecovery(ctx context.Context) error {
 	case <-ctx.Done():
 		return notJoined(ctx, "the scan of the WAL directories", nil)
 	}
-	t.mu.Lock()
-	admit := t.admit
-	t.mu.Unlock()
-	if admit == nil {
-		t.admitted.Store(true)
-		return nil
+	if t.admit != nil {
+		select {
+		case <-t.admit:
+		case <-t.m.running.Done():
+			return errStopping
+		case <-ctx.Done():
+			t.mu.Lock()
+			defer t.mu.Unlock()
+			return notJoined(ctx, "the take-over of the WALs of table "+t.name, t.lastErr)
+		}
 	}
-	select {
-	case <-admit:
-		t.admitted.Store(true)
-		return nil
-	case <-t.m.running.Done():
-		return errStopping
-	case <-ctx.Done():
-		t.mu.Lock()
-		cause, name := t.lastErr, t.name
-		t.mu.Unlock()
-		return notJoined(ctx, "the take-over of the WALs of table "+name, cause)
-	}
+	t.admitted.Store(true)
+	return nil
 }

@@ -50,7 +50,7 @@ func (t *table) tryMemory(n int64) bool {
 func (t *table) light(n int64) bool { return t.held.Load()+n <= t.m.mem.limit.Load()/lightShare }
 
 // settle gives back what an admitted load did not hand to a group. j is zero if it found no place.
-func (t *table) settle(l *Load, j *joined) {
+func (t *table) settle(l *Load, j *Joined) {
 	switch {
 	case j.g == nil || j.repeat:
 		t.releaseMemory(l.bytes())

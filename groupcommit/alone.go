@@ -62,7 +62,7 @@ func (m *Manager) AddAlone(ctx context.Context, l *Load, next Stream) (Ack, erro
 }
 
 // tryAlone commits the load, or waits for an earlier try of it without reading next.
-func (t *table) tryAlone(ctx context.Context, l *Load, next Stream, written func()) (joined, Ack, error) {
+func (t *table) tryAlone(ctx context.Context, l *Load, next Stream, written func()) (Joined, Ack, error) {
 	j, o, err := t.joinAlone(ctx, l, next, written)
 	if o != nil {
 		err = o.await(ctx)
@@ -70,7 +70,7 @@ func (t *table) tryAlone(ctx context.Context, l *Load, next Stream, written func
 	if err != nil {
 		return j, Ack{}, err
 	}
-	ack, err := j.wait(ctx)
+	ack, err := j.Wait(ctx)
 	return j, ack, err
 }
 
@@ -94,14 +94,14 @@ func lend(next Stream) (lent Stream, leave func()) {
 }
 
 // joinAlone opens a group for the load, unless that is a repeat.
-func (t *table) joinAlone(ctx context.Context, l *Load, next Stream, written func()) (joined, *opening, error) {
+func (t *table) joinAlone(ctx context.Context, l *Load, next Stream, written func()) (Joined, *opening, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if j, err := t.repeat(l); j.repeat || err != nil {
 		return j, nil, err
 	}
 	if t.m.stopping() {
-		return joined{}, nil, errStopping
+		return Joined{}, nil, errStopping
 	}
 	t.sealOthers(key{l.Table.Epoch, l.Table.SchemaVersion, false}, l.Table.Ordered())
 	o := t.newOpening(l.Table, false)
@@ -124,7 +124,7 @@ func (t *table) joinAlone(ctx context.Context, l *Load, next Stream, written fun
 			o.tokens.addParts(parts, 0)
 		})
 	})
-	return joined{g: o.group, key: l.Token.Key}, o, nil
+	return Joined{g: o.group, key: l.Token.Key}, o, nil
 }
 
 // commitStream is run for a batch of one load, whose blocks come from next. It calls written

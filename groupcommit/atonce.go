@@ -30,8 +30,8 @@ func (t *table) commitAtOnce(ctx context.Context, l *Load) (ack Ack, answered bo
 	if g == nil {
 		return Ack{}, false, nil
 	}
-	j, start := joined{g: g, rows: l.Rows}, time.Now()
-	ack, err = j.wait(ctx)
+	j, start := Joined{g: g, rows: l.Rows}, time.Now()
+	ack, err = j.Wait(ctx)
 	if err != nil && !doriserr.Is(err, doriserr.Unknown) {
 		hasNoLeader := !errors.Is(err, errNeedsWAL) && time.Since(start) >= joinTimeout // its group would wait as long again
 		return Ack{}, hasNoLeader, err

@@ -27,20 +27,6 @@ type decodedLoad struct {
 
 var decodedLoads = sync.Pool{New: func() any { return new(decodedLoad) }}
 
-// decoded gives use the load, with a Block if that is worth it.
-func (m *Manager) decoded(l *Load, use func(*Load)) {
-	if l.Block != nil || l.Rows < manyRows || l.bytes() > mostDecodedBytes {
-		use(l)
-		return
-	}
-	d := decodedLoads.Get().(*decodedLoad)
-	d.Load = *l
-	_ = d.decode(m.log) // queue.append refuses what cannot be read
-	use(&d.Load)
-	d.Load = Load{}
-	decodedLoads.Put(d)
-}
-
 // decode sets d.Block if d.Encoded is sound.
 func (d *decodedLoad) decode(log *slog.Logger) (err error) {
 	defer doriserr.Catch(log, &err)

@@ -1,12 +1,10 @@
 package groupcommit
 
-import "context"
-
 // TryAdd is Add up to its wait, for an async load that need not wait for its place:
 // Wait then gives the ack. The loads that are added before the first Wait share a
 // frame of the WAL. Without ok nothing of the load is anywhere, and Add takes it or
 // says why not.
-func (m *Manager) TryAdd(l *Load) (j Joined, ok bool) {
+func (m *Manager) TryAdd(l *Load) (_ Joined, ok bool) {
 	if l.Rows == 0 || !l.Async || l.bytes() > int64(l.Table.Props.GroupCommitDataBytes) || l.check() != nil {
 		return Joined{}, false
 	}
@@ -28,15 +26,9 @@ func (m *Manager) TryAdd(l *Load) (j Joined, ok bool) {
 		return Joined{}, false
 	}
 	m.added(l, &in)
-	return Joined{in}, true
+	return in, true
 }
-
-// Joined is an async load that has its place in a group.
-type Joined struct{ j joined }
-
-// Wait waits for the ack as Add does; ctx is the load's deadline.
-func (j *Joined) Wait(ctx context.Context) (Ack, error) { return j.j.wait(ctx) }
 
 // Together reports whether both loads are in the same group: what they wait for
 // comes at about the same time.
-func (j *Joined) Together(o *Joined) bool { return j.j.g == o.j.g && j.j.delay == o.j.delay }
+func (j *Joined) Together(o *Joined) bool { return j.g == o.g && j.delay == o.delay }
