@@ -26,23 +26,14 @@ func (s *Sink) AwaitEarlier(ctx context.Context, tx Txn, wait time.Duration) (ma
 	return r.GetCommitted(), err
 }
 
-// WriteDelete is Write for the encoded predicate of a DELETE. Every tablet gets it in those of some partitions
-// in which it may match rows.
-func (s *Sink) WriteDelete(ctx context.Context, tx Txn, t *meta.Table, parts []*meta.Partition, predicate []byte) (*Written, error) {
+// WriteAfterDeletes is Write for a transaction that has the encoded predicates of DELETEs, which reach some partitions
+// and spare its rows. rows may be nil.
+func (s *Sink) WriteAfterDeletes(ctx context.Context, tx Txn, t *meta.Table, parts []*meta.Partition, predicates [][]byte, rows *block.Block) (*Written, error) {
 	w := newWrite(s, tx, t, false, false)
-	if err := w.addDeletes(ctx, parts, [][]byte{predicate}); err != nil {
+	if err := w.addDeletes(ctx, parts, predicates); err != nil {
 		return nil, err
 	}
-	return w.written(), nil
-}
-
-// WriteAfterDeletes is Write for a transaction that also has the encoded predicates of DELETEs, which spare its rows.
-func (s *Sink) WriteAfterDeletes(ctx context.Context, tx Txn, t *meta.Table, predicates [][]byte, rows *block.Block) (*Written, error) {
-	w := newWrite(s, tx, t, false, false)
-	if err := w.addDeletes(ctx, t.Partitions, predicates); err != nil {
-		return nil, err
-	}
-	if rows.Rows() > 0 {
+	if rows != nil && rows.Rows() > 0 {
 		if err := w.add(ctx, rows); err != nil {
 			return nil, err
 		}

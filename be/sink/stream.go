@@ -1,6 +1,7 @@
 package sink
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -43,17 +44,11 @@ func (w *write) addStream(ctx context.Context, next groupcommit.Stream) (*Writte
 	g, reading := errgroup.WithContext(ctx)
 	for {
 		b, err := s.next(reading, next)
-		if errors.Is(err, io.EOF) {
-			if err := g.Wait(); err != nil {
-				return nil, err
+		if err != nil {
+			if failed := g.Wait(); failed != nil || !errors.Is(err, io.EOF) {
+				return nil, cmp.Or(failed, err)
 			}
 			return w.written(), nil
-		}
-		if err != nil {
-			if failed := g.Wait(); failed != nil {
-				err = failed
-			}
-			return nil, err
 		}
 		size := min(int64(b.Bytes()), s.streamBytes)
 		if err := s.streams.Acquire(ctx, size); err != nil {

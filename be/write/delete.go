@@ -49,7 +49,7 @@ func (w *Writer) writeDelete(ctx context.Context, tx sink.Txn, item *bepb.LoadIt
 		considered[b.PartitionId] = true
 	}
 	parts = slices.DeleteFunc(slices.Clone(parts), func(p *meta.Partition) bool { return considered[p.ID] })
-	more, err := w.Sink.WriteDelete(ctx, tx, t, parts, item.Delete)
+	more, err := w.Sink.WriteAfterDeletes(ctx, tx, t, parts, [][]byte{item.Delete}, nil)
 	if err != nil {
 		return err
 	}

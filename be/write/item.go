@@ -158,7 +158,7 @@ func (w *Writer) writeUnderLease(ctx context.Context, t *meta.Table, item *bepb.
 	}
 	var written *sink.Written
 	if item.Deletes != nil {
-		written, err = w.Sink.WriteAfterDeletes(ctx, leaseTxn(item.Turn), t, item.Deletes, rows)
+		written, err = w.Sink.WriteAfterDeletes(ctx, leaseTxn(item.Turn), t, t.Partitions, item.Deletes, rows)
 	} else {
 		written, err = w.Sink.Write(ctx, leaseTxn(item.Turn), t, rows, false)
 	}
