@@ -6,6 +6,7 @@ import (
 
 	"dorisgo/block"
 	"dorisgo/block/parquet"
+	"dorisgo/doriserr"
 	"dorisgo/internal/fulltext"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/schema"
@@ -31,31 +32,27 @@ func (s *Sink) SetFeatureLevel(level uint32) { s.level.Store(level) }
 // FeatureLevel is what SetFeatureLevel recorded.
 func (s *Sink) FeatureLevel() uint32 { return s.level.Load() }
 
-// encoder returns what makes the rowsets of rows with the columns cols.
-func (s *Sink) encoder(cols []*bepb.ColumnDesc) encoder {
-	f := s.Files
-	if f.From == 0 {
-		return encode
-	}
-	return func(r *bepb.Rowset, b *block.Block, idx []int32) error {
-		size := int64(b.Bytes()) * int64(len(idx)) / int64(b.Rows())
-		if size < f.From {
-			return encode(r, b, idx)
-		}
-		file := bytes.NewBuffer(make([]byte, 0, size/5))
-		w := parquet.NewWriter(file, schema.FromPB(cols), f.GroupBytes)
-		if f.FieldsOf != nil {
-			w.FilterWords(f.FieldsOf(r.PartitionId))
-		}
-		if f.Splits != nil && f.Splits(r.PartitionId) {
-			w.SplitDocuments()
-		}
-		_ = w.WriteRows(b, idx) // Close returns the first error
-		info, err := w.Close()
-		if err != nil {
-			return fmt.Errorf("cannot make the file of a rowset: %w", err)
-		}
-		r.Data, r.RowBytes, r.Checksum = file.Bytes(), info.RowBytes, rowset.Checksum(file.Bytes())
+// encode gives a rowset its data: some rows of a block, as a file if they are large enough.
+func (w *write) encode(r *bepb.Rowset, b *block.Block, idx []int32) (err error) {
+	defer doriserr.Catch(w.s.log, &err)
+	f, size := &w.s.Files, int64(b.Bytes())*int64(len(idx))/int64(b.Rows())
+	if f.From == 0 || size < f.From {
+		encodeRows(r, b, idx)
 		return nil
 	}
+	file := bytes.NewBuffer(make([]byte, 0, size/5))
+	out := parquet.NewWriter(file, schema.FromPB(w.columns), f.GroupBytes)
+	if f.FieldsOf != nil {
+		out.FilterWords(f.FieldsOf(r.PartitionId))
+	}
+	if f.Splits != nil && f.Splits(r.PartitionId) {
+		out.SplitDocuments()
+	}
+	_ = out.WriteRows(b, idx) // Close returns the first error
+	info, err := out.Close()
+	if err != nil {
+		return fmt.Errorf("cannot make the file of a rowset: %w", err)
+	}
+	r.Data, r.RowBytes, r.Checksum = file.Bytes(), info.RowBytes, rowset.Checksum(file.Bytes())
+	return nil
 }

@@ -1,16 +1,17 @@
 package sink
 
 import (
+	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
-	"runtime/debug"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"dorisgo/block"
+	"dorisgo/doriserr"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
@@ -55,24 +56,49 @@ type builtRowset struct {
 const manyRows = 256
 
 // build sorts rows by (key, ordinal), splits them by bucket and encodes each
-// part. Rows of a block are in the order of their ordinals. newID gives the id of
-// a tablet's rowset. Up to workers goroutines share the work.
-func build(t *meta.Table, epoch uint64, b *block.Block, workers int, newID func(tablet int64) rowset.ID, encode encoder) ([]builtRowset, error) {
-	tablets, err := Distribute(t, epoch, b)
+// part. Rows of a block are in the order of their ordinals.
+func (w *write) build(ctx context.Context, t *meta.Table, b *block.Block) (built []builtRowset, err error) {
+	defer w.s.observe("build", time.Now())
+	defer doriserr.Catch(w.s.log, &err)
+	if w.stream {
+		if err := w.s.builds.Acquire(ctx, 1); err != nil {
+			return nil, err
+		}
+		defer w.s.builds.Release(1)
+	}
+	tablets, err := Distribute(t, w.tx.TableEpoch, b)
 	if err != nil {
 		return nil, err
 	}
-	var out []builtRowset
 	for _, to := range tablets {
-		id := newID(to.Tablet.ID)
-		out = append(out, builtRowset{to.Tablet, &bepb.Rowset{Id: id[:], TabletId: to.Tablet.ID, PartitionId: to.PartitionID, Rows: int64(len(to.Rows))}, to.Rows})
+		id := w.partID(to.Tablet.ID)
+		built = append(built, builtRowset{to.Tablet, &bepb.Rowset{Id: id[:], TabletId: to.Tablet.ID, PartitionId: to.PartitionID, Rows: int64(len(to.Rows))}, to.Rows})
 	}
-	if b.Rows() < manyRows {
-		workers = 1
+	if len(built) > 1 && b.Rows() >= manyRows && !w.stream { // a stream's other blocks are built at the same time
+		return built, w.encodeInParallel(built, b)
 	}
-	errs := make([]error, len(out))
-	parallelFor(len(out), workers, func(i int) { errs[i] = encode(out[i].rowset, b, tablets[i].Rows) })
-	return out, errors.Join(errs...)
+	for _, r := range built {
+		err = errors.Join(err, w.encode(r.rowset, b, r.rows))
+	}
+	return built, err
+}
+
+// encodeInParallel encodes rowsets on up to a goroutine for each processor, the caller's among them.
+func (w *write) encodeInParallel(built []builtRowset, b *block.Block) error {
+	errs := make([]error, len(built))
+	var next atomic.Int64
+	run := func() {
+		for i := next.Add(1) - 1; i < int64(len(built)); i = next.Add(1) - 1 {
+			errs[i] = w.encode(built[i].rowset, b, built[i].rows)
+		}
+	}
+	var others sync.WaitGroup
+	for range min(runtime.GOMAXPROCS(0), len(built)) - 1 {
+		others.Go(run)
+	}
+	run()
+	others.Wait()
+	return errors.Join(errs...)
 }
 
 // foldSets merges the rows of each key if a table has unions. Those are far cheaper to send, store and
@@ -109,11 +135,8 @@ func Distribute(t *meta.Table, epoch uint64, b *block.Block) (out []TabletRows, 
 	return out, err
 }
 
-// encoder gives a rowset its data: some rows of a block.
-type encoder func(r *bepb.Rowset, b *block.Block, idx []int32) error
-
-// encode is the encoder for the block codec. It does not fail.
-func encode(r *bepb.Rowset, b *block.Block, idx []int32) error {
+// encodeRows gives a rowset some rows of a block, in the block codec.
+func encodeRows(r *bepb.Rowset, b *block.Block, idx []int32) {
 	rows := b
 	if len(idx) < b.Rows() || !slices.IsSorted(idx) {
 		rows = gathered.Get().(*block.Block)
@@ -126,42 +149,10 @@ func encode(r *bepb.Rowset, b *block.Block, idx []int32) error {
 	}
 	r.Data = block.AppendEncoded(make([]byte, 0, rows.Bytes()+4*rows.NumCols()), rows)
 	r.Checksum = rowset.Checksum(r.Data)
-	return nil
 }
 
-// gathered has the blocks of encode, since Block.Gather would take new memory for each rowset.
+// gathered has the blocks of encodeRows, since Block.Gather would take new memory for each rowset.
 var gathered = sync.Pool{New: func() any { return new(block.Block) }}
-
-// parallelFor runs f for 0 to n-1 on up to workers goroutines, the caller's among them.
-// A panic of f is the caller's.
-func parallelFor(n, workers int, f func(i int)) {
-	if n == 1 {
-		f(0)
-		return
-	}
-	var next atomic.Int64
-	var panicked atomic.Pointer[string]
-	run := func() {
-		defer func() {
-			if p := recover(); p != nil {
-				s := fmt.Sprintf("%v\n%s", p, debug.Stack())
-				panicked.Store(&s)
-			}
-		}()
-		for i := next.Add(1) - 1; i < int64(n); i = next.Add(1) - 1 {
-			f(int(i))
-		}
-	}
-	var others sync.WaitGroup
-	for range min(workers, n) - 1 {
-		others.Go(run)
-	}
-	run()
-	others.Wait()
-	if p := panicked.Load(); p != nil {
-		panic(*p)
-	}
-}
 
 // split gives each bucket the numbers of its rows, in the order of order; RANDOM
 // distribution puts a whole block into one bucket, another one each time, except in a table of logs.

@@ -73,16 +73,13 @@ func TestWriteStreamPanic(t *testing.T) {
 	if !doriserr.Is(err, doriserr.Internal) {
 		t.Errorf("%v", err)
 	}
-	shared := func() (err error) {
-		defer doriserr.Catch(s.log, &err)
-		parallelFor(100, 4, func(i int) {
-			if i%2 == 1 {
-				panic("index out of range")
-			}
-		})
-		return nil
+	s.Files = Files{From: 1, Splits: func(int64) bool { panic("index out of range") }}
+	many := make([]row, manyRows)
+	for i := range many {
+		many[i] = row{key(int64(i)), "a"}
 	}
-	if err := shared(); !doriserr.Is(err, doriserr.Internal) {
+	tb = table(meta.DuplicateKeys, []int{0}, []int64{1}, []int64{1}, []int64{1}, []int64{1})
+	if _, err := s.Write(t.Context(), Txn{ID: 10}, tb, blockOf(tb, many...), false); !doriserr.Is(err, doriserr.Internal) {
 		t.Errorf("%v", err)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"encoding/binary"
 	"fmt"
-	"runtime"
 	"slices"
 	"time"
 
@@ -165,24 +164,10 @@ func (w *write) checkErased(rows *block.Block, built []builtRowset) error {
 	return nil
 }
 
-func (w *write) build(ctx context.Context, t *meta.Table, rows *block.Block) (built []builtRowset, err error) {
-	defer w.s.observe("build", time.Now())
-	defer doriserr.Catch(w.s.log, &err)
-	workers := runtime.GOMAXPROCS(0)
-	if w.stream {
-		workers = 1 // the load's other blocks are built at the same time
-		if err := w.s.builds.Acquire(ctx, 1); err != nil {
-			return nil, err
-		}
-		defer w.s.builds.Release(1)
-	}
-	return build(t, w.tx.TableEpoch, rows, workers, w.partID, w.s.encoder(w.columns))
-}
-
 func (w *write) emptyRowset(part *meta.Partition, tablet *meta.Tablet) builtRowset {
 	id := w.partID(tablet.ID)
 	rs := &bepb.Rowset{Id: id[:], TabletId: tablet.ID, PartitionId: part.ID}
-	_ = encode(rs, block.New(w.t.Types()), nil) // it does not fail
+	encodeRows(rs, block.New(w.t.Types()), nil)
 	return builtRowset{tablet, rs, nil}
 }
 
