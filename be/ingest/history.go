@@ -30,28 +30,34 @@ type History struct {
 	Size      int
 	ErrorLogs *errlog.Store
 
+	mu sync.Mutex
 	// flawed has the loads that failed or filtered rows, so that good loads do not push them out.
-	all, flawed ring
+	all, flawed []*bepb.StreamLoadRecord
 }
 
 // Add remembers a load.
 func (h *History) Add(r *Result) {
 	rec := recordOf(r)
-	h.all.add(rec, h.Size)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.all = keepNewest(h.all, rec, h.Size)
 	if !r.Stored() || r.ErrorURL != "" {
-		h.flawed.add(rec, min(h.Size, flawedRecords))
+		h.flawed = keepNewest(h.flawed, rec, min(h.Size, flawedRecords))
 	}
 }
 
 // Find answers a frontend's request for records, oldest first.
 func (h *History) Find(q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
+	h.mu.Lock()
+	all, flawed := slices.Clone(h.all), slices.Clone(h.flawed)
+	h.mu.Unlock()
 	if q.Flawed {
-		return h.flawed.list(), nil
+		return flawed, nil
 	}
 	if q.ErrorUrl == "" {
-		return slices.DeleteFunc(h.all.list(), func(rec *bepb.StreamLoadRecord) bool { return rec.Db != q.Db }), nil
+		return slices.DeleteFunc(all, func(rec *bepb.StreamLoadRecord) bool { return rec.Db != q.Db }), nil
 	}
-	for _, rec := range append(h.flawed.list(), h.all.list()...) {
+	for _, rec := range append(flawed, all...) {
 		if _, name, ok := strings.Cut(rec.ErrorUrl, "?file="); ok && strings.HasSuffix(q.ErrorUrl, "?file="+name) { // by HTTP or HTTPS
 			return h.withErrorRows(proto.CloneOf(rec))
 		}
@@ -90,27 +96,8 @@ func recordOf(r *Result) *bepb.StreamLoadRecord {
 	}
 }
 
-// ring keeps the newest records.
-type ring struct {
-	mu      sync.Mutex
-	records []*bepb.StreamLoadRecord
-	// oldest is the index of the record that the next one replaces once the ring is full.
-	oldest int
-}
-
-func (r *ring) add(rec *bepb.StreamLoadRecord, size int) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.records) < size {
-		r.records = append(r.records, rec)
-	} else if size > 0 {
-		r.records[r.oldest] = rec
-		r.oldest = (r.oldest + 1) % size
-	}
-}
-
-func (r *ring) list() []*bepb.StreamLoadRecord {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return slices.Concat(r.records[r.oldest:], r.records[:r.oldest])
+// keepNewest appends a record to a list, and drops the oldest beyond size.
+func keepNewest(list []*bepb.StreamLoadRecord, rec *bepb.StreamLoadRecord, size int) []*bepb.StreamLoadRecord {
+	list = append(list, rec)
+	return list[max(0, len(list)-max(size, 0)):]
 }
