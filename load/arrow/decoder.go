@@ -35,19 +35,15 @@ type Decoder struct {
 
 	p       printer
 	printed int64
-	// ends says where each source field ends in the printer's text.
-	ends   []int
-	fields [][]byte
+	fields  [][]byte
 	// offered are the types of the source fields that may come as values, and types those that do in this row.
 	offered, types []value.Type
 }
 
-var _ load.Decoder = (*Decoder)(nil)
-
 // NewDecoder makes a decoder for a mapping whose source fields are found by name.
 func NewDecoder(in *load.Input, m *load.Mapping, o Options) *Decoder {
 	return &Decoder{
-		in: in, m: m, o: o, ends: make([]int, m.Fields()), fields: make([][]byte, m.Fields()),
+		in: in, m: m, o: o, fields: make([][]byte, m.Fields()),
 		offered: make([]value.Type, m.Fields()), types: make([]value.Type, m.Fields()),
 		p: printer{text: []byte{}, limit: in.MaxRow(), zone: m.Location()},
 	}
@@ -88,22 +84,16 @@ func (d *Decoder) print() error {
 	d.p.text = d.p.text[:0]
 	for i, at := range d.sources {
 		d.types[i].Kind = value.Invalid
-		if at >= 0 && !d.columns[at].isNull(d.row) {
-			d.printField(i, d.columns[at])
-		}
-		d.ends[i] = len(d.p.text)
-	}
-	start := 0
-	for i, at := range d.sources {
 		switch {
 		case at < 0:
 			d.fields[i] = load.Missing
 		case d.columns[at].isNull(d.row):
 			d.fields[i] = nil
 		default:
-			d.fields[i] = d.p.text[start:d.ends[i]]
+			start := len(d.p.text)
+			d.printField(i, d.columns[at])
+			d.fields[i] = d.p.text[start:] // which stays valid if the text outgrows its array
 		}
-		start = d.ends[i]
 	}
 	return cmp.Or(d.p.err, d.count(len(d.p.text)+len(d.fields)))
 }

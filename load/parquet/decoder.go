@@ -153,5 +153,3 @@ func (d *Decoder) Close() error {
 	}
 	return errors.Join(errs...)
 }
-
-var _ load.Decoder = (*Decoder)(nil)
