@@ -149,21 +149,14 @@ func (d *batchSource) Decode(rows *load.Rows, maxBytes int) error {
 		case err == nil:
 			return nil
 		case errors.Is(err, io.EOF):
-		case doriserr.Is(err, doriserr.DataQuality) && rows.Stopped() == nil && d.body == d.whole:
-			d.rejectRest(rows, err)
-		default:
+		case !doriserr.Is(err, doriserr.DataQuality) || rows.Stopped() != nil || d.body != d.whole:
 			return err
+		case !errors.Is(err, json.ErrArray): // that error has its bad row already
+			rows.Reject(err.Error(), d.in.Bytes()) // the rest of a JSON message, from the damage on
 		}
 		d.body = nil
 	}
 	return nil
-}
-
-// rejectRest makes one bad row of the rest of a JSON message, from the damage on.
-func (d *batchSource) rejectRest(rows *load.Rows, damage error) {
-	if rest := d.in.Bytes(); !errors.Is(damage, json.ErrArray) { // that error has its bad row already
-		rows.Reject(damage.Error(), rest)
-	}
 }
 
 // openBody sets body to a decoder of the next messages. It leaves body nil after a fetch, a tombstone or a refusal.

@@ -102,7 +102,7 @@ func (r *reader) start(ctx context.Context, topic *bepb.KafkaTopic) (err error) 
 		}
 		if p := topic.Partitions[n]; at.From < p.Start {
 			if r.source.Reset == routine.NoReset {
-				return r.expiredError(at, p.Start)
+				return r.gapError("the messages from offset %d to %d of partition %d were deleted before the job could load them", at.From, p.Start-1, at.Partition)
 			}
 			at.To, at.LeaderEpoch = p.Start, meta.NoLeaderEpoch
 			if r.source.Reset == routine.ResetToEnd {
@@ -123,10 +123,6 @@ func (r *reader) start(ctx context.Context, topic *bepb.KafkaTopic) (err error) 
 // gapError returns the error for messages that may be missing or repeated. The kind of the error pauses the job.
 func (r *reader) gapError(format string, args ...any) error {
 	return doriserr.New(doriserr.DataQuality, "topic %s: "+format+". Say where to continue with ALTER ROUTINE LOAD, then RESUME", append([]any{r.source.Topic}, args...)...)
-}
-
-func (r *reader) expiredError(at *position, start int64) error {
-	return r.gapError("the messages from offset %d to %d of partition %d were deleted before the job could load them", at.From, start-1, at.Partition)
 }
 
 // checkID fails if the topic's id differs from the id that the job has stored. A missing id matches every id.

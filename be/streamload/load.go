@@ -141,8 +141,10 @@ func (l *Load) Map(ctx context.Context, _ *ingest.Load) (*load.Mapping, error) {
 	deadline, _ := ctx.Deadline()
 	l.body.setDeadline(deadline.Add(deadlineSlack))
 	s, t := &l.settings, l.load.Plan.Table
-	if load.ReplacesRows(t) {
-		if err := s.resolvePartial(l.header, l.load.Plan); err != nil {
+	// Missing one of the other ways to ask for a partial update would erase the columns that the sender means to keep.
+	s.Partial = s.Partial || s.starRocksPartial && load.ReplacesRows(t)
+	if s.statement != nil && load.ReplacesRows(t) {
+		if err := s.applyVariables(l.header, l.load.Plan); err != nil {
 			return nil, err
 		}
 	}
@@ -162,7 +164,7 @@ func (l *Load) Map(ctx context.Context, _ *ingest.Load) (*load.Mapping, error) {
 		return nil, unsupported("format parquet is not supported by this backend")
 	}
 	l.keeps = l.setup.given != nil
-	if s.namesFromBody() {
+	if s.namesLines > 0 && s.columns == nil && s.statement == nil {
 		if err := s.readColumns(ctx, t, &l.body); err != nil {
 			return nil, err
 		}

@@ -3,29 +3,12 @@ package streamload
 import (
 	"context"
 	"fmt"
-	"net/textproto"
 	"slices"
 	"strings"
 
-	"dorisgo/be/write"
 	"dorisgo/load"
 	"dorisgo/meta"
 )
-
-// resolvePartial looks for the other ways than partial_columns to ask for a partial update. Missing one would
-// erase the columns that the sender means to keep.
-func (s *Settings) resolvePartial(header textproto.MIMEHeader, plan *write.Plan) error {
-	s.Partial = s.Partial || s.starRocksPartial
-	if s.statement != nil {
-		return s.applyVariables(header, plan)
-	}
-	return nil
-}
-
-// namesFromBody reports whether the first line of a CSV may decide which columns its fields go to.
-func (s *Settings) namesFromBody() bool {
-	return s.namesLines > 0 && s.columns == nil && s.statement == nil
-}
 
 // readColumns matches a CSV's fields to the columns by the names in its first line, as the header columns would.
 // If some names are not those of columns, a load that is no partial update keeps the table's order. Its decoder then

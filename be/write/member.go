@@ -100,35 +100,24 @@ func (w *Writer) memberOf(ctx context.Context, n *TxnLoad, blocks *readAhead, co
 	if !ok || !traits.MayShare(n.Label, n.RequestID, txn.BackendStreaming) {
 		return nil
 	}
-	rows, filtered := memberRows(ctx, n, blocks, countFiltered)
-	if rows == nil {
+	var filtered int64
+	if n.Partial != nil {
+		// If the load has to run alone, it may still filter new keys. So it must not reach its end, where bad rows are counted.
+		blocks.fill(ctx, 1)
+		ok = len(blocks.blocks) > 0 && n.Clean != nil && n.Clean()
+	} else if ok = blocks.fillWhole(ctx); ok {
+		var err error
+		filtered, err = countFiltered()
+		ok = err == nil
+	}
+	if !ok {
 		return nil
 	}
+	rows := blocks.blocks[0]
 	return &member{
 		Member: txn.Member{LoadedRows: uint32(rows.Rows()), FilteredRows: uint32(filtered)},
 		rows:   rows, partial: n.Partial, madeFSM: madeFSM, wait: w.PublishWait,
 	}
-}
-
-// memberRows returns the rows of a load if they can join a draft, and otherwise nil.
-func memberRows(ctx context.Context, n *TxnLoad, blocks *readAhead, countFiltered func() (int64, error)) (_ *block.Block, filtered int64) {
-	if n.Partial != nil {
-		// If the load has to run alone, it may still filter new keys. So it must not reach its end, where bad rows are counted.
-		blocks.fill(ctx, 1)
-		if len(blocks.blocks) == 0 || n.Clean == nil || !n.Clean() {
-			return nil, 0
-		}
-		return blocks.blocks[0], 0
-	}
-	rows := blocks.whole(ctx)
-	if rows == nil {
-		return nil, 0
-	}
-	filtered, err := countFiltered()
-	if err != nil {
-		return nil, 0
-	}
-	return rows, filtered
 }
 
 // readAhead takes a load's first blocks before its transaction begins, and hands them on in their order.
@@ -148,16 +137,13 @@ func (r *readAhead) fill(ctx context.Context, n int) {
 	}
 }
 
-// whole returns the rows of the load if they are one block, and otherwise nil.
-func (r *readAhead) whole(ctx context.Context) *block.Block {
+// fillWhole reads on, and reports whether all rows of the load are one block.
+func (r *readAhead) fillWhole(ctx context.Context) bool {
 	r.fill(ctx, 2)
 	if r.failure() != nil {
 		r.blocks = nil // their write would hide the error
 	}
-	if len(r.blocks) != 1 || r.err == nil {
-		return nil
-	}
-	return r.blocks[0]
+	return len(r.blocks) == 1 && r.err != nil
 }
 
 // failure is the error with which the load has ended before its begin, or nil.

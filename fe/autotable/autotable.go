@@ -125,31 +125,25 @@ func tooWide(table string, has, wanted int, l Limits) plan {
 
 func planFor(st *meta.State, r *fepb.EnsureTableRequest, l Limits) (p plan) {
 	db := st.DatabaseByName(r.Db)
+	tables := 0
 	if db == nil {
 		if len(st.Databases()) >= l.MaxDatabases {
 			return refuse("there is no database %s, and max_auto_database_num (%d) allows no more", r.Db, l.MaxDatabases)
 		}
-		p.statements = []string{createDatabase(r)}
+		p.statements = []string{"CREATE DATABASE IF NOT EXISTS " + quoted(r.Db)}
 	} else if t := st.Relation(db.ID, r.Table); t != nil {
 		return planColumns(t, r, l)
+	} else {
+		tables = len(slices.DeleteFunc(st.Tables(db.ID), (*meta.Table).Hidden))
 	}
 	switch {
-	case countTables(st, r.Db) >= l.MaxTables:
+	case tables >= l.MaxTables:
 		return refuse("there is no table %s, and max_auto_table_num (%d) allows no more in database %s", r.Table, l.MaxTables, r.Db)
 	case len(r.Columns) > l.MaxColumns:
 		return tooWide(r.Table, 0, len(r.Columns), l)
 	}
 	p.statements = append(p.statements, createTable(r, db, st.FeatureLevel()))
 	return p
-}
-
-// countTables leaves out the hidden ones.
-func countTables(st *meta.State, name string) int {
-	db := st.DatabaseByName(name)
-	if db == nil {
-		return 0
-	}
-	return len(slices.DeleteFunc(st.Tables(db.ID), (*meta.Table).Hidden))
 }
 
 func planColumns(t *meta.Table, r *fepb.EnsureTableRequest, l Limits) plan {

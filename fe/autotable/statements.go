@@ -49,10 +49,6 @@ func comment(name, sent string) string {
 	}, sent) + "'"
 }
 
-func createDatabase(r *fepb.EnsureTableRequest) string {
-	return "CREATE DATABASE IF NOT EXISTS " + quoted(r.Db)
-}
-
 // createTable returns the statement for a new table. db is nil if it is new.
 func createTable(r *fepb.EnsureTableRequest, db *meta.Database, level uint32) string {
 	var columns, key []string

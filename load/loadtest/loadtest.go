@@ -105,18 +105,12 @@ func (c *cutter) Read(p []byte) (int, error) {
 // Repeat reads text n times over, without holding it as often.
 func Repeat(text string, n int) io.Reader {
 	const atOnce = 1000
-	return io.LimitReader(&repeater{text: strings.Repeat(text, min(n, atOnce))}, int64(len(text)*n))
-}
-
-type repeater struct {
-	text string
-	at   int
-}
-
-func (r *repeater) Read(p []byte) (int, error) {
-	n := copy(p, r.text[r.at:])
-	r.at = (r.at + n) % len(r.text)
-	return n, nil
+	chunk := strings.Repeat(text, min(n, atOnce))
+	var parts []io.Reader
+	for ; n > 0; n -= atOnce {
+		parts = append(parts, strings.NewReader(chunk[:min(n, atOnce)*len(text)]))
+	}
+	return io.MultiReader(parts...)
 }
 
 // Result is what a body became.
