@@ -8,6 +8,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit/wal"
 	"dorisgo/meta/txn"
+	"dorisgo/rpc/fepb"
 )
 
 // claim makes this incarnation the owner of a parked group, or finishes one that needs no replay.
@@ -28,7 +29,7 @@ func (p *parked) claim() (err error) {
 	p.txnID.CompareAndSwap(0, tx.ID)
 	switch {
 	case p.witnessed && (state == txn.Committed || state == txn.Visible || state == txn.Aborted):
-		return p.settle(tx.Incomplete && p.copyState(unsound) != CopyEmpty)
+		return p.settle(tx.Incomplete && p.copyState(unsound) != fepb.WalCopy_WAL_EMPTY)
 	case state == txn.Committed || state == txn.Visible:
 		p.resolve(Outcome{State: state}, nil)
 		return p.drop()

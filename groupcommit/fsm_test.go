@@ -18,6 +18,7 @@ import (
 	"dorisgo/groupcommit/wal"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/rpc/fepb"
 )
 
 // fsm is a cluster of one frontend and one backend: the metadata are the real
@@ -289,7 +290,7 @@ func (s *sink) TakeOver(ctx context.Context, r TakeOverRequest) (Txn, txn.State,
 	t, err := call(s, ctx, "TakeOver", Txn{Label: h.Label}, func() (Txn, error) {
 		db := s.state.DatabaseByName("d").ID
 		x := s.state.TxnByLabel(db, h.Label)
-		if x == nil && r.Copy == CopyEmpty {
+		if x == nil && r.Copy == fepb.WalCopy_WAL_EMPTY {
 			res, err := s.apply(&meta.BuryGroup{DBID: db, Label: h.Label, BackendID: s.id, BootEpoch: s.incarnation})
 			if x = res.Txn; err != nil {
 				return Txn{}, err
@@ -298,7 +299,7 @@ func (s *sink) TakeOver(ctx context.Context, r TakeOverRequest) (Txn, txn.State,
 		if x == nil {
 			return Txn{}, nil // txn.Unknown
 		}
-		c := &meta.TakeOver{TxnID: x.ID, BackendID: s.id, BootEpoch: s.incarnation, Attempt: true, Spoiled: r.Copy == CopySpoiled || x.Witnessed() && r.Copy == CopySingle}
+		c := &meta.TakeOver{TxnID: x.ID, BackendID: s.id, BootEpoch: s.incarnation, Attempt: true, Spoiled: r.Copy == fepb.WalCopy_WAL_SPOILED || x.Witnessed() && r.Copy == fepb.WalCopy_WAL_SINGLE}
 		if err := s.state.MayTakeOver(c, r.Waited); err != nil {
 			return Txn{}, err
 		}

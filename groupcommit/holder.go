@@ -8,6 +8,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/groupcommit/wal"
 	"dorisgo/meta/txn"
+	"dorisgo/rpc/fepb"
 )
 
 // askEvery is how often a holder asks about a group that the other one has, or about which
@@ -46,16 +47,16 @@ func (p *parked) ask(unsound wal.Reason) (Txn, txn.State, error) {
 	return tx, state, err
 }
 
-func (p *parked) copyState(unsound wal.Reason) CopyState {
+func (p *parked) copyState(unsound wal.Reason) fepb.WalCopy {
 	switch {
 	case !p.witnessed && !p.unused && (unsound != wal.Empty || p.rows == 0): // unless it was emptied while it waited
-		return CopySingle
+		return fepb.WalCopy_WAL_SINGLE
 	case unsound != "" || p.lost != "":
-		return CopySpoiled
+		return fepb.WalCopy_WAL_SPOILED
 	case p.rows == 0:
-		return CopyEmpty
+		return fepb.WalCopy_WAL_EMPTY
 	}
-	return CopySound
+	return fepb.WalCopy_WAL_SOUND
 }
 
 // settle ends the work on a copy of a group that was found decided. The other holder may have

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dorisgo/groupcommit/wal"
+	"dorisgo/rpc/fepb"
 )
 
 // examine inspects the file if that is still to do, and compares it with its other copy.
@@ -16,7 +17,7 @@ func (p *parked) examine() (unsound wal.Reason, detail, err error) {
 	if !p.read && unsound == "" {
 		unsound, detail, err = p.inspect()
 	}
-	if state := p.copyState(unsound); err != nil || p.state == ended || !p.unsure || state != CopySound && state != CopyEmpty {
+	if state := p.copyState(unsound); err != nil || p.state == ended || !p.unsure || state != fepb.WalCopy_WAL_SOUND && state != fepb.WalCopy_WAL_EMPTY {
 		return unsound, detail, err
 	}
 	changed := p.catchUp()

@@ -10,6 +10,7 @@ import (
 	"dorisgo/groupcommit/witness"
 	"dorisgo/meta"
 	"dorisgo/meta/txn"
+	"dorisgo/rpc/fepb"
 )
 
 // Load is one client's load: complete, filtered, converted.
@@ -159,28 +160,14 @@ type BeginRequest struct {
 type TakeOverRequest struct {
 	// Header has at least what the file's path says.
 	Header *wal.Header
-	Copy   CopyState
+	// Copy is what the holder says of its file. One whose header is gone counts as the only copy.
+	Copy fepb.WalCopy
 	// Torn says that the other copy may have more: the last frame does not check, or the two
 	// could not be compared.
 	Torn bool
 	// Waited is for how long the answers have been Blocked.
 	Waited time.Duration
 }
-
-// CopyState is what a holder says of its file.
-type CopyState uint8
-
-// The states of a file.
-const (
-	// CopySingle is the only copy, or one whose header is gone.
-	CopySingle CopyState = iota
-	// CopySound has all rows that were acknowledged.
-	CopySound
-	// CopyEmpty is sound and has no rows. If its group is unknown, it can never begin.
-	CopyEmpty
-	// CopySpoiled may lack acknowledged rows.
-	CopySpoiled
-)
 
 // Written passes from a Sink's Write to its Commit; opaque to this package. nil means no rows.
 type Written any

@@ -100,22 +100,17 @@ func (g Groups) Abort(ctx context.Context, t groupcommit.Txn, reason string) err
 	return err
 }
 
-var walCopies = [...]fepb.WalCopy{
-	groupcommit.CopySingle: fepb.WalCopy_WAL_SINGLE, groupcommit.CopySound: fepb.WalCopy_WAL_SOUND,
-	groupcommit.CopyEmpty: fepb.WalCopy_WAL_EMPTY, groupcommit.CopySpoiled: fepb.WalCopy_WAL_SPOILED,
-}
-
 // TakeOver implements groupcommit.Sink.
 func (g Groups) TakeOver(ctx context.Context, ask groupcommit.TakeOverRequest) (groupcommit.Txn, txn.State, error) {
 	h := ask.Header
 	r := &fepb.TakeOverRequest{
 		BackendId: g.id.BackendID, BootEpoch: g.id.BootEpoch,
 		DbId: h.DBID, Label: h.Label, TableId: h.TableID, TableEpoch: h.TableEpoch, MetaEpoch: h.MetaEpoch,
-		Copy: walCopies[ask.Copy], Torn: ask.Torn, WaitedMs: ask.Waited.Milliseconds(),
+		Copy: ask.Copy, Torn: ask.Torn, WaitedMs: ask.Waited.Milliseconds(),
 	}
 	if slices.Contains(g.OldWALs, h.Label) {
 		r.MetaEpoch = 0
-		if ask.Copy != groupcommit.CopySingle {
+		if ask.Copy != fepb.WalCopy_WAL_SINGLE {
 			r.Copy = fepb.WalCopy_WAL_SPOILED
 		}
 	}
