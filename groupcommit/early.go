@@ -68,19 +68,13 @@ type early struct {
 // Want has a table's open async groups up to a transaction id committed soon, because
 // a reader waits for their rows. It does not wait, and a repeat changes nothing.
 func (m *Manager) Want(tableID, txnID int64) {
-	found, ok := m.tables.Load(tableID)
-	if !ok {
-		return
-	}
-	t := found.(*table)
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.hurry(txnID)
-	for _, q := range t.open {
-		if q.async && q.txn.ID <= txnID {
-			q.want()
+	m.hurry(tableID, txnID, func(t *table) {
+		for _, q := range t.open {
+			if q.async && q.txn.ID <= txnID {
+				q.want()
+			}
 		}
-	}
+	})
 }
 
 // want has q sealed as soon as it may be. t.mu is held.

@@ -16,11 +16,8 @@ const flushWait = 100 * time.Millisecond
 //
 // Flush waits briefly for the commits, since a frontend that follows would otherwise hear of them late.
 func (m *Manager) Flush(ctx context.Context, tableID, txnID int64) (empty []string) {
-	found, ok := m.tables.Load(tableID)
-	if !ok {
-		return nil
-	}
-	empty, loaded := found.(*table).flush(txnID)
+	var loaded []*group
+	m.hurry(tableID, txnID, func(t *table) { empty, loaded = t.flush(txnID) })
 	if len(loaded) == 0 {
 		return empty
 	}
@@ -35,10 +32,8 @@ func (m *Manager) Flush(ctx context.Context, tableID, txnID int64) (empty []stri
 	return empty
 }
 
+// flush is the part of Flush for which t.mu is held.
 func (t *table) flush(txnID int64) (empty []string, loaded []*group) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.hurry(txnID)
 	for k, o := range t.opening { // the log may have its begin already
 		if k.async {
 			empty = append(empty, o.label)

@@ -17,19 +17,13 @@ var errElsewhere = errors.New("another backend orders the async loads of the tab
 // SealThrough seals a table's async groups up to a transaction id, because another
 // transaction waits for them.
 func (m *Manager) SealThrough(tableID, txnID int64) {
-	found, ok := m.tables.Load(tableID)
-	if !ok {
-		return
-	}
-	t := found.(*table)
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.hurry(txnID)
-	for q := range t.queues() {
-		if q.async && q.txn.ID <= txnID {
-			q.seal(SealOrder)
+	m.hurry(tableID, txnID, func(t *table) {
+		for q := range t.queues() {
+			if q.async && q.txn.ID <= txnID {
+				q.seal(SealOrder)
+			}
 		}
-	}
+	})
 }
 
 // ticket is a group's place among those of its table. Async groups of an ordered table begin

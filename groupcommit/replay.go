@@ -141,14 +141,23 @@ func (t *table) retry() {
 	t.wakeReplay()
 }
 
-// hurry shortens the pauses of the groups up to a transaction id, for which a statement waits. t.mu is held.
-func (t *table) hurry(txnID int64) {
+// hurry shortens the pauses of a table's parked groups up to a transaction id, for which a statement waits.
+// It leaves the open groups to visit, under the table's lock. It does nothing for a table without groups.
+func (m *Manager) hurry(tableID, txnID int64, visit func(t *table)) {
+	found, ok := m.tables.Load(tableID)
+	if !ok {
+		return
+	}
+	t := found.(*table)
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	for _, p := range t.parked {
 		if soon := p.tried.Add(wantedPause); p.txnID.Load() <= txnID && p.state == unclaimed && soon.Before(p.due) {
 			p.due = soon
 			t.wakeReplay()
 		}
 	}
+	visit(t)
 }
 
 // retryDelay is the pause after a failed attempt: exponential, then the maximum.
