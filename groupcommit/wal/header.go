@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"google.golang.org/protobuf/encoding/protowire"
+
 	"dorisgo/internal/bin"
 	"dorisgo/value"
 )
@@ -106,50 +108,38 @@ func appendHeader(dst []byte, h *Header) ([]byte, uint32) {
 }
 
 func appendBody(b []byte, h *Header) []byte {
-	b = appendString(b, h.ClusterID)
+	b = protowire.AppendString(b, h.ClusterID)
 	b = binary.AppendUvarint(b, h.MetaEpoch)
-	b = appendString(b, h.BackendUUID)
+	b = protowire.AppendString(b, h.BackendUUID)
 	b = binary.AppendVarint(b, h.BackendID)
 	b = binary.AppendVarint(b, h.TxnID)
 	b = binary.AppendUvarint(b, h.OwnerEpoch)
-	b = appendString(b, h.Label)
+	b = protowire.AppendString(b, h.Label)
 	b = binary.AppendVarint(b, h.DBID)
 	b = binary.AppendVarint(b, h.TableID)
 	b = binary.AppendUvarint(b, h.TableEpoch)
 	b = binary.AppendVarint(b, int64(h.SchemaVersion))
-	b = append(b, boolByte(h.Ordered))
+	b = append(b, byte(protowire.EncodeBool(h.Ordered)))
 	b = binary.AppendVarint(b, h.CreatedMs)
 	b = binary.LittleEndian.AppendUint64(b, h.Salt)
 	b = binary.AppendUvarint(b, uint64(len(h.Columns)))
 	for i := range h.Columns {
 		c := &h.Columns[i]
 		b = binary.AppendVarint(b, int64(c.UniqueID))
-		b = appendString(b, c.Name)
+		b = protowire.AppendString(b, c.Name)
 		b = append(b, byte(c.Type.Kind), c.Type.Precision, c.Type.Scale)
 		b = binary.AppendUvarint(b, uint64(c.Type.Length))
 		if c.Type.IsNested() {
-			b = appendString(b, c.Type.Of)
+			b = protowire.AppendString(b, c.Type.Of)
 		}
-		b = append(b, boolByte(c.Nullable))
+		b = append(b, byte(protowire.EncodeBool(c.Nullable)))
 	}
 	b = binary.AppendUvarint(b, uint64(len(h.Facts)))
 	for _, f := range h.Facts {
-		b = appendString(b, f.Name)
-		b = appendString(b, f.Value)
+		b = protowire.AppendString(b, f.Name)
+		b = protowire.AppendString(b, f.Value)
 	}
 	return b
-}
-
-func appendString(b []byte, s string) []byte {
-	b = binary.AppendUvarint(b, uint64(len(s)))
-	return append(b, s...)
-}
-
-func boolByte(v bool) byte {
-	if v {
-		return 1
-	}
-	return 0
 }
 
 func parseBody(b []byte) (Header, error) {
