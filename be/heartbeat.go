@@ -165,9 +165,7 @@ func (n *Node) reportStopping(ctx context.Context) {
 	if addrs := n.lastReply.Load().GetFrontends(); len(addrs) > 1 {
 		for _, addr := range addrs {
 			reports.Go(func() {
-				if fe, err := n.cfg.Pool.Frontend(peer.Node{Addr: addr}); err == nil {
-					_, _ = fe.Heartbeat(ctx, r) // a follower notes the stop, and answers NotLeader
-				}
+				_, _ = n.cfg.Pool.Frontend(peer.Node{Addr: addr}).Heartbeat(ctx, r) // a follower notes the stop, and answers NotLeader
 			})
 		}
 	}

@@ -33,13 +33,12 @@ func (n *Node) askBackends(ctx context.Context) (newest uint64, leased bool) {
 	defer cancel()
 	replies, asked := make(chan *bepb.StatusReply, backendsAsked), 0
 	for _, b := range n.catalog.LiveBackends() {
-		be, err := n.Backends.Dial(b)
-		if err != nil || n.router.Pinged()[b.ID] >= fepb.Suspicion_SILENT {
+		if n.router.Pinged()[b.ID] >= fepb.Suspicion_SILENT {
 			continue
 		}
 		asked++
 		go func() { // ends with ctx
-			reply, _ := be.Status(ctx, &bepb.StatusRequest{Ping: true})
+			reply, _ := n.Backends.Dial(b).Status(ctx, &bepb.StatusRequest{Ping: true})
 			replies <- reply
 		}()
 		if asked == backendsAsked {

@@ -26,7 +26,7 @@ func (n *Node) comparer() *comparer {
 		if f.ID == n.Raft.ID() {
 			return n.rpc.StateHash(ctx, r)
 		}
-		return askFrontend(ctx, n, f, fepb.FrontendClient.StateHash, r)
+		return n.clientOf(f).StateHash(ctx, r)
 	}}
 }
 

@@ -170,7 +170,7 @@ func (f frontend) Redirect(ctx context.Context, r *fepb.RedirectRequest) (*fepb.
 	}
 	ctx, cancel := context.WithTimeout(ctx, redirectTime)
 	defer cancel()
-	reply, err := askFrontend(ctx, f.n, to, fepb.FrontendClient.Redirect, r)
+	reply, err := f.n.clientOf(to).Redirect(ctx, r)
 	if err != nil {
 		f.n.log.Warn("a follower does not answer a Stream Load, which this frontend does instead", "frontend", to.ID, "err", err)
 	}

@@ -3,8 +3,6 @@ package fe
 import (
 	"context"
 
-	"google.golang.org/grpc"
-
 	"dorisgo/doriserr"
 	fehttp "dorisgo/fe/http"
 	ferpc "dorisgo/fe/rpc"
@@ -73,14 +71,9 @@ func (s server) Redirect(ctx context.Context, r *fepb.RedirectRequest) (*fepb.Re
 // otherFrontends are the other frontends for exec.
 type otherFrontends struct{ n *Node }
 
-// askFrontend calls a gRPC method of another frontend.
-func askFrontend[Q, R any](ctx context.Context, n *Node, f *meta.Frontend, method func(fepb.FrontendClient, context.Context, Q, ...grpc.CallOption) (R, error), request Q) (reply R, err error) {
-	fe, err := n.cfg.Pool.Frontend(peer.Node{UUID: f.ID, Addr: f.RPCAddr})
-	if err != nil {
-		return reply, err
-	}
-	reply, err = method(fe, ctx, request)
-	return reply, doriserr.FromStatus(err)
+// clientOf returns a client of another frontend.
+func (n *Node) clientOf(f *meta.Frontend) fepb.FrontendClient {
+	return n.cfg.Pool.Frontend(peer.Node{UUID: f.ID, Addr: f.RPCAddr})
 }
 
 // Show implements cluster.Frontends.
@@ -90,18 +83,18 @@ func (c otherFrontends) Show(ctx context.Context, r *fepb.ShowRequest) (*fepb.Sh
 
 // Processes implements cluster.Frontends.
 func (c otherFrontends) Processes(ctx context.Context, f *meta.Frontend) ([]*fepb.Process, error) {
-	r, err := askFrontend(ctx, c.n, f, fepb.FrontendClient.Processes, &fepb.ProcessesRequest{})
+	r, err := c.n.clientOf(f).Processes(ctx, &fepb.ProcessesRequest{})
 	return r.GetProcesses(), err
 }
 
 // SlowQueries implements cluster.Frontends.
 func (c otherFrontends) SlowQueries(ctx context.Context, f *meta.Frontend, r *fepb.SlowQueriesRequest) ([]*fepb.SlowQuery, error) {
-	reply, err := askFrontend(ctx, c.n, f, fepb.FrontendClient.SlowQueries, r)
+	reply, err := c.n.clientOf(f).SlowQueries(ctx, r)
 	return reply.GetQueries(), err
 }
 
 // Kill implements cluster.Frontends.
 func (c otherFrontends) Kill(ctx context.Context, f *meta.Frontend, r *fepb.KillRequest) (found bool, err error) {
-	reply, err := askFrontend(ctx, c.n, f, fepb.FrontendClient.Kill, r)
+	reply, err := c.n.clientOf(f).Kill(ctx, r)
 	return reply.GetFound(), err
 }

@@ -34,11 +34,7 @@ func (n *Node) hintsOf(addr string) error {
 	defer cancel()
 	silent := time.AfterFunc(hintSilence, cancel)
 	defer silent.Stop()
-	fe, err := n.cfg.Pool.Frontend(peer.Node{Addr: addr})
-	if err != nil {
-		return err
-	}
-	stream, err := fe.WatchHints(ctx, &fepb.WatchHintsRequest{})
+	stream, err := n.cfg.Pool.Frontend(peer.Node{Addr: addr}).WatchHints(ctx, &fepb.WatchHintsRequest{})
 	if err != nil {
 		return err
 	}

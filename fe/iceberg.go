@@ -66,5 +66,5 @@ func (n *Node) askOthers(r *http.Request, body []byte) *fepb.RedirectReply {
 func (n *Node) ask(ctx context.Context, f *meta.Frontend, q *fepb.RedirectRequest) (*fepb.RedirectReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
-	return askFrontend(ctx, n, f, fepb.FrontendClient.Redirect, q)
+	return n.clientOf(f).Redirect(ctx, q)
 }

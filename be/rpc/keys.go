@@ -3,7 +3,6 @@ package rpc
 import (
 	"context"
 
-	"dorisgo/doriserr"
 	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/rpc/schema"
@@ -20,23 +19,16 @@ func (p *Peers) HasKeys(ctx context.Context, id int64, r *bepb.HasKeysRequest) (
 	if id == p.Self {
 		return hasKeys(ctx, p.Engine, r)
 	}
-	if p.Catalog.Dead(id) {
-		return nil, doriserr.New(doriserr.NoBackend, "it is not alive")
-	}
-	c, err := p.client(id)
+	to, err := p.liveNode(id)
 	if err != nil {
 		return nil, err
 	}
-	reply, err := c.HasKeys(ctx, r)
-	return reply, doriserr.FromStatus(err)
+	return p.Pool.Backend(to).HasKeys(ctx, r)
 }
 
 // Lookup reads rows by key from another backend.
 func (p *Peers) Lookup(ctx context.Context, id int64, r *bepb.LookupRequest) (*bepb.LookupReply, error) {
-	if p.Catalog.Dead(id) {
-		return nil, doriserr.New(doriserr.NoBackend, "it is not alive")
-	}
-	to, err := p.node(id)
+	to, err := p.liveNode(id)
 	if err != nil {
 		return nil, err
 	}

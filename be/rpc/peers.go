@@ -66,12 +66,12 @@ func (p *Peers) node(id int64) (peer.Node, error) {
 	return peer.Node{UUID: b.UUID, Addr: net.JoinHostPort(b.Host, strconv.Itoa(b.RPCPort))}, nil
 }
 
-func (p *Peers) client(id int64) (bepb.BackendClient, error) {
-	to, err := p.node(id)
-	if err != nil {
-		return nil, err
+// liveNode spares a call the wait for a backend that is dead.
+func (p *Peers) liveNode(id int64) (peer.Node, error) {
+	if p.Catalog.Dead(id) {
+		return peer.Node{}, doriserr.New(doriserr.NoBackend, "it is not alive")
 	}
-	return p.Pool.Backend(to)
+	return p.node(id)
 }
 
 // Ping asks another backend for its vitals.
@@ -111,30 +111,23 @@ func (p *Peers) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowsets
 	if id == p.Self {
 		return storeRowsets(ctx, p.Engine, p.RemoveGone, r, p.columnsOf(r))
 	}
-	if p.Catalog.Dead(id) {
-		return nil, doriserr.New(doriserr.NoBackend, "it is not alive")
+	to, err := p.liveNode(id)
+	if err != nil {
+		return nil, err
 	}
 	size := 0
 	for _, rs := range r.Rowsets {
 		size += len(rs.Data) + len(rs.Delete)
 	}
 	if size <= smallWrite {
-		to, err := p.node(id)
-		if err != nil {
-			return nil, err
-		}
 		reply := &bepb.WriteRowsetsReply{}
 		return reply, p.Pool.Calls(to, writeService).Call(ctx, r, reply)
 	}
-	return p.streamRowsets(ctx, id, r)
+	return streamRowsets(ctx, p.Pool.Backend(to), r)
 }
 
 // streamRowsets is WriteRowsets in as many messages as it takes.
-func (p *Peers) streamRowsets(ctx context.Context, id int64, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
-	c, err := p.client(id)
-	if err != nil {
-		return nil, err
-	}
+func streamRowsets(ctx context.Context, c bepb.BackendClient, r *bepb.WriteRowsetsRequest) (*bepb.WriteRowsetsReply, error) {
 	stream, err := c.WriteRowsets(ctx)
 	if err != nil {
 		return nil, doriserr.FromStatus(err)
@@ -175,21 +168,21 @@ func replicasOf(all []*bepb.TabletReplica, rowsets []*bepb.Rowset) []*bepb.Table
 
 // Fetch streams a tablet's rowsets from another backend.
 func (p *Peers) Fetch(ctx context.Context, id int64, r *bepb.FetchTabletRequest) (bepb.Backend_FetchTabletClient, error) {
-	c, err := p.client(id)
+	to, err := p.node(id)
 	if err != nil {
 		return nil, err
 	}
-	stream, err := c.FetchTablet(ctx, r)
+	stream, err := p.Pool.Backend(to).FetchTablet(ctx, r)
 	return stream, doriserr.FromStatus(err)
 }
 
 // Query runs a part of a statement on another backend.
 func (p *Peers) Query(ctx context.Context, id int64, r *bepb.QueryRequest) (bepb.Backend_QueryClient, error) {
-	c, err := p.client(id)
+	to, err := p.node(id)
 	if err != nil {
 		return nil, err
 	}
-	return c.Query(ctx, r)
+	return p.Pool.Backend(to).Query(ctx, r)
 }
 
 // storeRowsets stores one request's rowsets in one batch for each root. cols are the request's columns.

@@ -170,10 +170,7 @@ func othersAreLost(ctx context.Context, c *conf.FE, o *raftfsm.Offline, hasConf 
 	pool := peer.NewPool(self, nil)
 	defer pool.Close()
 	for _, addr := range others(o, c.Frontends.List(",")) {
-		other, err := pool.Membership(peer.Node{Addr: addr})
-		if err != nil {
-			return err
-		}
+		other := pool.Membership(peer.Node{Addr: addr})
 		asked, cancel := context.WithTimeout(ctx, 3*time.Second)
 		reply, err := other.Status(asked, &fepb.StatusRequest{ServerId: o.ServerID})
 		// Without the cluster's token, a frontend that runs looks like any other program.

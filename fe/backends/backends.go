@@ -73,8 +73,8 @@ func (b *Backends) OpenObject(ctx context.Context, be *meta.Backend, p s3serve.P
 	return s3serve.OpenRemote(ctx, b.pool, node(be), p)
 }
 
-// Dial returns a BE's plain client, whose errors need doriserr.FromStatus.
-func (b *Backends) Dial(be *meta.Backend) (bepb.BackendClient, error) {
+// Dial returns a BE's plain client, whose streams need doriserr.FromStatus for their errors.
+func (b *Backends) Dial(be *meta.Backend) bepb.BackendClient {
 	if last, ok := b.bootEpochs.Load(be.ID); !ok || last.(uint64) < be.BootEpoch { // a ping may have failed before the first call
 		b.pool.Restarted(node(be))
 		b.bootEpochs.Store(be.ID, be.BootEpoch) // only now, or a concurrent call would get the failed connection
@@ -83,26 +83,19 @@ func (b *Backends) Dial(be *meta.Backend) (bepb.BackendClient, error) {
 }
 
 // call calls a unary gRPC method of a BE. It would cancel a stream as it returns.
-func call[Q, R any](ctx context.Context, b *Backends, be *meta.Backend, method func(bepb.BackendClient, context.Context, Q, ...grpc.CallOption) (R, error), request Q) (reply R, err error) {
-	c, err := b.Dial(be)
-	if err != nil {
-		return reply, err
-	}
+func call[Q, R any](ctx context.Context, b *Backends, be *meta.Backend, method func(bepb.BackendClient, context.Context, Q, ...grpc.CallOption) (R, error), request Q) (R, error) {
 	watched, stop := b.watch(ctx, be.ID)
 	defer stop()
-	reply, err = method(c, watched, request)
+	reply, err := method(b.Dial(be), watched, request)
 	if err != nil && watched.Err() != nil && ctx.Err() == nil {
 		return reply, context.Cause(watched)
 	}
-	return reply, doriserr.FromStatus(err)
+	return reply, err
 }
 
 // Answers reports whether a BE serves calls, whatever the metadata says of it.
 func (b *Backends) Answers(ctx context.Context, be *meta.Backend) bool {
-	c, err := b.Dial(be)
-	if err == nil {
-		_, err = c.Status(ctx, &bepb.StatusRequest{Ping: true})
-	}
+	_, err := b.Dial(be).Status(ctx, &bepb.StatusRequest{Ping: true})
 	return err == nil
 }
 
@@ -174,20 +167,12 @@ func (b *Backends) Query(ctx context.Context, be *meta.Backend, r *bepb.QueryReq
 	if l := b.Local(be); l != nil && r.Outfile == nil && len(r.Picks) == 0 {
 		return queryLocally(ctx, l, r), nil
 	}
-	c, err := b.Dial(be)
-	if err != nil {
-		return nil, err
-	}
-	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_QueryClient, error) { return c.Query(ctx, r) })
+	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_QueryClient, error) { return b.Dial(be).Query(ctx, r) })
 }
 
 // open opens a two-way stream, and returns when the BE has taken it.
-func open[S peer.Headed](ctx context.Context, b *Backends, be *meta.Backend, method func(bepb.BackendClient, context.Context, ...grpc.CallOption) (S, error)) (stream S, err error) {
-	c, err := b.Dial(be)
-	if err != nil {
-		return stream, err
-	}
-	return peer.Taken(ctx, takeWait, func(ctx context.Context) (S, error) { return method(c, ctx) })
+func open[S grpc.ClientStream](ctx context.Context, b *Backends, be *meta.Backend, method func(bepb.BackendClient, context.Context, ...grpc.CallOption) (S, error)) (S, error) {
+	return peer.Taken(ctx, takeWait, func(ctx context.Context) (S, error) { return method(b.Dial(be), ctx) })
 }
 
 // Insert opens the stream of an INSERT ... SELECT and returns when the BE has taken it.
@@ -217,11 +202,7 @@ func (b *Backends) WriteSmall(ctx context.Context, be *meta.Backend, r *bepb.Dir
 
 // PinFiles returns when the BE has taken the request.
 func (b *Backends) PinFiles(ctx context.Context, be *meta.Backend, r *bepb.PinFilesRequest) (bepb.Backend_PinFilesClient, error) {
-	c, err := b.Dial(be)
-	if err != nil {
-		return nil, err
-	}
-	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_PinFilesClient, error) { return c.PinFiles(ctx, r) })
+	return peer.Taken(ctx, takeWait, func(ctx context.Context) (bepb.Backend_PinFilesClient, error) { return b.Dial(be).PinFiles(ctx, r) })
 }
 
 // RenewFiles has a BE keep pinned files for longer.
@@ -278,11 +259,7 @@ func (b *Backends) Partitions(ctx context.Context, be *meta.Backend, r *bepb.Par
 
 // StreamLoads asks a BE for finished Stream Loads that it remembers.
 func (b *Backends) StreamLoads(ctx context.Context, be *meta.Backend, q *bepb.StreamLoadsRequest) ([]*bepb.StreamLoadRecord, error) {
-	c, err := b.Dial(be)
-	if err != nil {
-		return nil, err
-	}
-	stream, err := c.StreamLoads(ctx, q)
+	stream, err := b.Dial(be).StreamLoads(ctx, q)
 	if err != nil {
 		return nil, doriserr.FromStatus(err)
 	}

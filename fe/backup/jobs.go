@@ -37,7 +37,7 @@ const (
 // Jobs is safe for concurrent use.
 type Jobs struct {
 	Node   upkeep.Node
-	Dial   func(*meta.Backend) (bepb.BackendClient, error)
+	Dial   func(*meta.Backend) bepb.BackendClient
 	Logger *slog.Logger
 	// Router knows the suspects; nil if there are none.
 	Router *router.Router
@@ -210,11 +210,7 @@ func (e backendError) Error() string { return fmt.Sprintf("backend %d: %s", e.id
 func (e backendError) Unwrap() error { return e.err }
 
 func (j *Jobs) call(be *meta.Backend, f func(bepb.BackendClient) error) error {
-	c, err := j.Dial(be)
-	if err == nil {
-		err = doriserr.FromStatus(f(c))
-	}
-	if err != nil {
+	if err := doriserr.FromStatus(f(j.Dial(be))); err != nil {
 		return backendError{be.ID, err}
 	}
 	return nil

@@ -125,14 +125,9 @@ func (m *Members) join(ctx context.Context, cluster string, members []*Seen, sil
 	if err != nil {
 		return "", doriserr.Wrap(doriserr.Internal, err, "cannot join a cluster")
 	}
-	c, err := m.cfg.Dial(peer.Node{Addr: addr})
-	if err != nil {
-		return "", err
-	}
 	ctx, cancel := context.WithTimeout(ctx, 10*pollTimeout)
 	defer cancel()
-	if _, err := c.Join(ctx, &fepb.JoinRequest{ClusterId: cluster, Frontend: self}); err != nil {
-		err = doriserr.FromStatus(err)
+	if _, err := m.cfg.Dial(peer.Node{Addr: addr}).Join(ctx, &fepb.JoinRequest{ClusterId: cluster, Frontend: self}); err != nil {
 		switch doriserr.KindOf(err) {
 		case doriserr.Conflict:
 			return "", err
@@ -201,12 +196,9 @@ func (m *Members) claim(ctx context.Context, cluster string, others map[string]*
 		g.Go(func() error {
 			ctx, cancel := context.WithTimeout(ctx, 2*pollTimeout)
 			defer cancel()
-			c, err := m.cfg.Dial(peer.Node{UUID: id, Addr: s.by})
-			if err == nil {
-				_, err = c.Promise(ctx, &fepb.PromiseRequest{ClusterId: cluster, Founder: m.cfg.Node.ID()})
-			}
+			_, err := m.cfg.Dial(peer.Node{UUID: id, Addr: s.by}).Promise(ctx, &fepb.PromiseRequest{ClusterId: cluster, Founder: m.cfg.Node.ID()})
 			if err != nil {
-				return fmt.Errorf("frontend %s: %w", id, doriserr.FromStatus(err))
+				return fmt.Errorf("frontend %s: %w", id, err)
 			}
 			return nil
 		})

@@ -50,7 +50,7 @@ type Node interface {
 type Config struct {
 	Node Node
 	// Dial returns a client of the frontend at an address (host:port).
-	Dial func(n peer.Node) (fepb.MembershipClient, error)
+	Dial func(n peer.Node) fepb.MembershipClient
 	// Self is what this frontend registers with.
 	Self meta.Frontend
 	// FlightPort is its port of Arrow Flight SQL, 0 if it has none.
@@ -413,19 +413,15 @@ func (m *Members) calledFrom(f *meta.Frontend, addr string) {
 }
 
 func (m *Members) status(ctx context.Context, addr string) (*Seen, error) {
-	c, err := m.cfg.Dial(peer.Node{Addr: addr})
-	if err != nil {
-		return nil, err
-	}
 	request := &fepb.StatusRequest{ServerId: m.cfg.Node.ID()}
 	select {
 	case <-m.admitted: // until then, it may be a copy of a frontend that runs elsewhere
 		request.RpcAddr = m.cfg.Self.RPCAddr
 	default:
 	}
-	r, err := c.Status(ctx, request)
+	r, err := m.cfg.Dial(peer.Node{Addr: addr}).Status(ctx, request)
 	if err != nil {
-		return nil, doriserr.FromStatus(err)
+		return nil, err
 	}
 	return &Seen{r, time.Now(), addr}, nil
 }

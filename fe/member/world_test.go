@@ -207,12 +207,9 @@ func (w *world) resolve(_ context.Context, host string) ([]string, error) {
 	return []string{host}, nil
 }
 
-func (w *world) dial(n peer.Node) (fepb.MembershipClient, error) {
-	host, _, err := net.SplitHostPort(n.Addr)
-	if err != nil {
-		return nil, err
-	}
-	return client{w, host, n.UUID}, nil
+func (w *world) dial(n peer.Node) fepb.MembershipClient {
+	host, _, _ := net.SplitHostPort(n.Addr)
+	return client{w, host, n.UUID}
 }
 
 // client calls a frontend of the world, as long as it runs.

@@ -2,7 +2,6 @@ package routineload
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -202,14 +201,12 @@ func (js *Jobs) check(ctx context.Context, job *meta.RoutineLoad, r *bepb.CheckJ
 func (js *Jobs) ask(ctx context.Context, be *meta.Backend, job *meta.RoutineLoad, r *bepb.CheckJobRequest) (*bepb.KafkaTopic, error) {
 	ctx, cancel := context.WithTimeout(ctx, checkWait)
 	defer cancel()
-	client, errDial := js.Dial(be)
-	order, errOrder := js.order(job)
-	if err := errors.Join(errDial, errOrder); err != nil {
+	order, err := js.order(job)
+	if err != nil {
 		return nil, err
 	}
 	r.Job = order
-	topic, err := client.CheckJob(ctx, r)
-	return topic, doriserr.FromStatus(err)
+	return js.Dial(be).CheckJob(ctx, r)
 }
 
 func (js *Jobs) order(job *meta.RoutineLoad) (*bepb.RoutineJob, error) {

@@ -29,7 +29,7 @@ type Node interface {
 // Jobs is safe for concurrent use, once its exported fields are set.
 type Jobs struct {
 	Node Node
-	Dial func(*meta.Backend) (bepb.BackendClient, error)
+	Dial func(*meta.Backend) bepb.BackendClient
 	// Router knows the suspects; nil if there are none.
 	Router *router.Router
 	// WhiteList is kafka_broker_white_list.

@@ -180,11 +180,7 @@ func (r *run) runTask(ctx context.Context, job *meta.RoutineLoad, be *meta.Backe
 	if err != nil {
 		return err
 	}
-	client, err := r.Dial(be)
-	if err != nil {
-		return err
-	}
-	stream, err := client.RunTask(ctx, order)
+	stream, err := r.Dial(be).RunTask(ctx, order)
 	for first := true; err == nil; first = false {
 		var report *bepb.TaskReport
 		if report, err = stream.Recv(); err != nil {

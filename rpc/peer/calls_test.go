@@ -301,10 +301,7 @@ func TestOnePort(t *testing.T) {
 	}
 	pool := NewPool(member("secret"), nil)
 	defer pool.Close()
-	be, err := pool.Backend(Node{Addr: addr})
-	if err != nil {
-		t.Fatal(err)
-	}
+	be := pool.Backend(Node{Addr: addr})
 	if _, err := be.Status(t.Context(), &bepb.StatusRequest{}); err == nil || !strings.Contains(err.Error(), "Status not implemented") {
 		t.Errorf("gRPC: %v", err)
 	}
@@ -413,11 +410,8 @@ func TestTokenGuardsTheServer(t *testing.T) {
 	defer srv.Stop()
 	for _, token := range []string{"", "guess"} {
 		pool := NewPool(member(token), pipes)
-		be, err := pool.Backend(Node{Addr: "be:9060"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, err = be.Status(t.Context(), &bepb.StatusRequest{})
+		be := pool.Backend(Node{Addr: "be:9060"})
+		_, err := be.Status(t.Context(), &bepb.StatusRequest{})
 		if err := doriserr.FromStatus(err); !doriserr.Is(err, doriserr.Unknown) || !strings.Contains(err.Error(), "cluster_token") {
 			t.Errorf("token %q: %v", token, err)
 		}

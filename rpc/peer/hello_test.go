@@ -111,10 +111,7 @@ func TestNobodyButTheTarget(t *testing.T) {
 		if err := order(); !doriserr.Is(err, doriserr.NoBackend) || !strings.Contains(err.Error(), "node be-2 is there, not be-1") {
 			t.Errorf("an order for another node: %v", err)
 		}
-		be, err := pool.Backend(Node{"be-1", "a:1"})
-		if err != nil {
-			t.Fatal(err)
-		}
+		be := pool.Backend(Node{"be-1", "a:1"})
 		if _, err := be.Status(t.Context(), &bepb.StatusRequest{}); err == nil || !strings.Contains(err.Error(), "node be-2 is there") {
 			t.Errorf("a call for another node: %v", err)
 		}

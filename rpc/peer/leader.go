@@ -144,11 +144,7 @@ func (l *Leader) moved(addr, hint string) {
 // committed, and forgotten or taken over since, or the next leader takes nothing.
 func (l *Leader) Call(ctx context.Context, f func(ctx context.Context, c fepb.FrontendClient) error) error {
 	return l.call(ctx, func(ctx context.Context, fe Node) error {
-		c, err := l.pool.Frontend(fe)
-		if err != nil {
-			return err
-		}
-		return doriserr.FromStatus(f(ctx, c))
+		return doriserr.FromStatus(f(ctx, l.pool.Frontend(fe)))
 	})
 }
 
@@ -173,21 +169,12 @@ func (l *Leader) Any(ctx context.Context, f func(ctx context.Context, c fepb.Fro
 	if addr == "" {
 		return doriserr.New(doriserr.NotAdmitted, "no frontend is known yet")
 	}
-	c, err := l.pool.Frontend(Node{Addr: addr})
-	if err != nil {
-		return err
-	}
-	return doriserr.FromStatus(f(ctx, c))
+	return doriserr.FromStatus(f(ctx, l.pool.Frontend(Node{Addr: addr})))
 }
 
 // Status asks some FE about itself, as Any would. A node that belongs to no cluster yet may do so too.
 func (l *Leader) Status(ctx context.Context) (*fepb.StatusReply, error) {
-	fe, err := l.pool.Membership(Node{Addr: l.another()})
-	if err != nil {
-		return nil, err
-	}
-	reply, err := fe.Status(ctx, &fepb.StatusRequest{})
-	return reply, doriserr.FromStatus(err)
+	return l.pool.Membership(Node{Addr: l.another()}).Status(ctx, &fepb.StatusRequest{})
 }
 
 // another chooses an address for Any, empty if none is known.
@@ -325,11 +312,7 @@ func (l *Leader) poll(ctx context.Context) {
 	var wg sync.WaitGroup
 	for _, addr := range others {
 		wg.Go(func() {
-			fe, err := l.pool.Membership(Node{Addr: addr})
-			if err != nil {
-				return
-			}
-			if r, err := fe.Status(ctx, &fepb.StatusRequest{}); err == nil {
+			if r, err := l.pool.Membership(Node{Addr: addr}).Status(ctx, &fepb.StatusRequest{}); err == nil {
 				l.Leads(r.Term, r.Leader, r.LeaderAddr)
 			}
 		})

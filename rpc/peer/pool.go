@@ -68,54 +68,54 @@ func NewPool(self *Self, pipes *Pipes) *Pool {
 func (p *Pool) Self() *Self { return p.self }
 
 // Frontend returns a client of a frontend. Calls wait for its connection as their
-// contexts allow.
-func (p *Pool) Frontend(n Node) (fepb.FrontendClient, error) {
-	c, err := p.conn(service{n, fepb.Frontend_ServiceDesc.ServiceName})
-	if err != nil {
-		return nil, err
-	}
-	return fepb.NewFrontendClient(&frontendConn{c, p, n}), nil
+// contexts allow. The errors of unary calls have their kinds, and those of streams need doriserr.FromStatus.
+func (p *Pool) Frontend(n Node) fepb.FrontendClient {
+	return fepb.NewFrontendClient(&clientConn{p, service{n, fepb.Frontend_ServiceDesc.ServiceName}})
 }
 
-// frontendConn makes the calls of every commit and read as messages, and the others by
-// gRPC.
-type frontendConn struct {
-	*grpc.ClientConn
+// Membership returns a client of a frontend, whatever cluster this node and that one
+// belong to, if any.
+func (p *Pool) Membership(n Node) fepb.MembershipClient {
+	return fepb.NewMembershipClient(&clientConn{p, service{n, membership}})
+}
+
+// Backend is Frontend for a backend.
+func (p *Pool) Backend(n Node) bepb.BackendClient {
+	return bepb.NewBackendClient(&clientConn{p, service{n, bepb.Backend_ServiceDesc.ServiceName}})
+}
+
+// clientConn takes its connection from the pool for each call. It makes the calls of every commit and read as
+// messages, and the others by gRPC.
+type clientConn struct {
 	pool *Pool
-	to   Node
+	to   service
 }
 
 // Invoke implements grpc.ClientConnInterface.
-func (c *frontendConn) Invoke(ctx context.Context, method string, request, reply any, opts ...grpc.CallOption) error {
+func (c *clientConn) Invoke(ctx context.Context, method string, request, reply any, opts ...grpc.CallOption) error {
+	conn, err := c.pool.conn(c.to) // first, so that no call is repeated on a closed pool
+	if err != nil {
+		return err
+	}
 	switch method {
 	case fepb.Frontend_Begin_FullMethodName, fepb.Frontend_Commit_FullMethodName, fepb.Frontend_ReadIndex_FullMethodName, fepb.Frontend_TakeIDs_FullMethodName,
 		fepb.Frontend_CheckToken_FullMethodName:
-		err := c.pool.Calls(c.to, method).Call(ctx, request.(proto.Message), reply.(proto.Message))
+		err := c.pool.Calls(c.to.Node, method).Call(ctx, request.(proto.Message), reply.(proto.Message))
 		if NotSent(err) {
 			return doriserr.Wrap(doriserr.Unknown, err, "no frontend there") // ask elsewhere, or again
 		}
 		return err
 	}
-	return c.ClientConn.Invoke(ctx, method, request, reply, opts...)
+	return doriserr.FromStatus(conn.Invoke(ctx, method, request, reply, opts...))
 }
 
-// Membership returns a client of a frontend, whatever cluster this node and that one
-// belong to, if any.
-func (p *Pool) Membership(n Node) (fepb.MembershipClient, error) {
-	c, err := p.conn(service{n, membership})
+// NewStream implements grpc.ClientConnInterface.
+func (c *clientConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+	conn, err := c.pool.conn(c.to)
 	if err != nil {
 		return nil, err
 	}
-	return fepb.NewMembershipClient(c), nil
-}
-
-// Backend is Frontend for a backend.
-func (p *Pool) Backend(n Node) (bepb.BackendClient, error) {
-	c, err := p.conn(service{n, bepb.Backend_ServiceDesc.ServiceName})
-	if err != nil {
-		return nil, err
-	}
-	return bepb.NewBackendClient(c), nil
+	return conn.NewStream(ctx, desc, method, opts...)
 }
 
 // Restarted ends the pause after failed dials to a backend, in which calls fail at once.

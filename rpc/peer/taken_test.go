@@ -51,10 +51,7 @@ func TestTaken(t *testing.T) {
 		silent := pipes.Listen("unreachable:1") // it is dialled and nobody answers
 		pool := NewPool(member(""), pipes)
 		query := func(ctx context.Context, addr, id string) (bepb.Backend_QueryClient, error) {
-			be, err := pool.Backend(Node{Addr: addr})
-			if err != nil {
-				return nil, err
-			}
+			be := pool.Backend(Node{Addr: addr})
 			return Taken(ctx, 3*time.Second, func(ctx context.Context) (bepb.Backend_QueryClient, error) {
 				return be.Query(ctx, &bepb.QueryRequest{QueryId: id})
 			})

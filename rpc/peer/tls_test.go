@@ -65,10 +65,7 @@ func speak(t *testing.T, s *Self, addr string) error {
 	if err := pool.Calls(Node{Addr: addr}, echo).Call(t.Context(), &bepb.LoadItem{}, nil); err != nil {
 		return err
 	}
-	be, err := pool.Backend(Node{Addr: addr})
-	if err != nil {
-		return err
-	}
+	be := pool.Backend(Node{Addr: addr})
 	if _, err := be.Status(t.Context(), &bepb.StatusRequest{}); !strings.Contains(err.Error(), "not implemented") {
 		return err
 	}
