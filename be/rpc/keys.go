@@ -32,8 +32,7 @@ func (p *Peers) Lookup(ctx context.Context, id int64, r *bepb.LookupRequest) (*b
 	if err != nil {
 		return nil, err
 	}
-	reply := &bepb.LookupReply{}
-	return reply, p.Pool.Calls(to, peer.LookupService).Call(ctx, r, reply)
+	return peer.Call[bepb.LookupReply](ctx, p.Pool.Calls(to, peer.LookupService), r)
 }
 
 func hasKeys(ctx context.Context, e *storage.Engine, r *bepb.HasKeysRequest) (*bepb.HasKeysReply, error) {

@@ -120,8 +120,7 @@ func (p *Peers) WriteRowsets(ctx context.Context, id int64, r *bepb.WriteRowsets
 		size += len(rs.Data) + len(rs.Delete)
 	}
 	if size <= smallWrite {
-		reply := &bepb.WriteRowsetsReply{}
-		return reply, p.Pool.Calls(to, writeService).Call(ctx, r, reply)
+		return peer.Call[bepb.WriteRowsetsReply](ctx, p.Pool.Calls(to, writeService), r)
 	}
 	return streamRowsets(ctx, p.Pool.Backend(to), r)
 }

@@ -105,8 +105,7 @@ func (b *Backends) Load(ctx context.Context, be *meta.Backend, item *bepb.LoadIt
 	if l := b.Local(be); l != nil {
 		return l.Load(ctx, item)
 	}
-	reply := &bepb.LoadReply{}
-	err := b.pool.Calls(node(be), peer.LoadService).Call(ctx, item, reply)
+	reply, err := peer.Call[bepb.LoadReply](ctx, b.pool.Calls(node(be), peer.LoadService), item)
 	switch {
 	case err == nil:
 		return reply, nil
@@ -125,11 +124,7 @@ func (b *Backends) Lookup(ctx context.Context, be *meta.Backend, r *bepb.LookupR
 	if l := b.Local(be); l != nil {
 		return l.Lookup(ctx, r)
 	}
-	reply := &bepb.LookupReply{}
-	if err := b.pool.Calls(node(be), peer.LookupService).Call(ctx, r, reply); err != nil {
-		return nil, err
-	}
-	return reply, nil
+	return peer.Call[bepb.LookupReply](ctx, b.pool.Calls(node(be), peer.LookupService), r)
 }
 
 // GiveUp ends the wait for all that a dead or stuck BE has not answered. The outcomes are unknown.
@@ -245,11 +240,8 @@ func (b *Backends) Seal(ctx context.Context, be *meta.Backend, r *bepb.SealReque
 
 // Flush has a BE commit groups for a reader, and returns the labels of those that are empty.
 func (b *Backends) Flush(ctx context.Context, be *meta.Backend, r *bepb.FlushRequest) (empty []string, _ error) {
-	reply := &bepb.FlushReply{}
-	if err := b.pool.Calls(node(be), peer.FlushService).Call(ctx, r, reply); err != nil {
-		return nil, err
-	}
-	return reply.Empty, nil
+	reply, err := peer.Call[bepb.FlushReply](ctx, b.pool.Calls(node(be), peer.FlushService), r)
+	return reply.GetEmpty(), err
 }
 
 // Partitions implements txnmgr.Held.
@@ -278,11 +270,7 @@ func (b *Backends) StreamLoads(ctx context.Context, be *meta.Backend, q *bepb.St
 
 // Publish orders a BE to publish versions.
 func (b *Backends) Publish(ctx context.Context, be *meta.Backend, r *bepb.PublishRequest) (*bepb.PublishReply, error) {
-	reply := &bepb.PublishReply{}
-	if err := b.pool.Calls(node(be), peer.PublishService).Call(ctx, r, reply); err != nil {
-		return nil, err
-	}
-	return reply, nil
+	return peer.Call[bepb.PublishReply](ctx, b.pool.Calls(node(be), peer.PublishService), r)
 }
 
 // CloneTablet orders a BE to fill a replica from another BE's.

@@ -98,6 +98,18 @@ func (c *Calls) Call(ctx context.Context, request, reply proto.Message) error {
 	}
 }
 
+// Call is Calls.Call with a new reply of type M, which is nil after an error.
+func Call[M any, R interface {
+	*M
+	proto.Message
+}](ctx context.Context, c *Calls, request proto.Message) (R, error) {
+	reply := R(new(M))
+	if err := c.Call(ctx, request, reply); err != nil {
+		return nil, err
+	}
+	return reply, nil
+}
+
 // send returns the id of a call and the channel of its answer. After an error, the request has not left.
 func (c *Calls) send(ctx context.Context, m *Messages, request, reply proto.Message) (uint64, chan error, error) {
 	id, answer, err := c.expect(m, reply)

@@ -19,11 +19,8 @@ const largePings = " for large pings"
 
 // Ping asks a backend for its vitals.
 func (p *Pool) Ping(ctx context.Context, n Node) (*bepb.Vitals, error) {
-	reply := &bepb.StatusReply{}
-	if err := p.Calls(n, BackendPingService).Call(ctx, &bepb.StatusRequest{Ping: true}, reply); err != nil {
-		return nil, err
-	}
-	return reply.Vitals, nil
+	reply, err := Call[bepb.StatusReply](ctx, p.Calls(n, BackendPingService), &bepb.StatusRequest{Ping: true})
+	return reply.GetVitals(), err
 }
 
 // PingLarge sends a backend some padding, on a connection that nothing else waits for.
@@ -33,11 +30,7 @@ func (p *Pool) PingLarge(ctx context.Context, n Node, padding []byte) error {
 
 // PingFrontend asks a frontend for its status.
 func (p *Pool) PingFrontend(ctx context.Context, n Node, r *fepb.StatusRequest) (*fepb.StatusReply, error) {
-	reply := &fepb.StatusReply{}
-	if err := p.Calls(n, FrontendPingService).Call(ctx, r, reply); err != nil {
-		return nil, err
-	}
-	return reply, nil
+	return Call[fepb.StatusReply](ctx, p.Calls(n, FrontendPingService), r)
 }
 
 // PingFrontendLarge is PingLarge for a frontend.
