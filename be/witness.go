@@ -37,16 +37,7 @@ func (w witnesses) Dial(ctx context.Context, b *meta.Backend) (witness.Conn, err
 
 // serveCopies is a peer.MessageHandler. The server stops after group commit has, so no copy is
 // open then.
-func (n *Node) serveCopies(conn *peer.Messages, stop <-chan struct{}) {
-	served := make(chan struct{})
-	go func() {
-		defer close(served)
-		n.Groups.ServeCopies(conn)
-	}()
-	select {
-	case <-stop:
-		conn.Close()
-	case <-served:
-	}
-	<-served
+func (n *Node) serveCopies(stopping context.Context, conn *peer.Messages) {
+	defer context.AfterFunc(stopping, conn.Close)()
+	n.Groups.ServeCopies(conn)
 }

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"context"
 	"errors"
 	"net"
 	"slices"
@@ -26,33 +27,33 @@ type acceptor struct {
 	open map[net.Conn]*Messages
 	// waiting are those that have not proved themselves, the oldest first.
 	waiting []net.Conn
-	ended   bool
-	stop    chan struct{}
-	wg      sync.WaitGroup
+	// stopping ends with end, under mu.
+	stopping context.Context
+	stop     context.CancelFunc
+	wg       sync.WaitGroup
 }
 
 func newAcceptor(self *Self) *acceptor {
-	return &acceptor{self: self, open: map[net.Conn]*Messages{}, stop: make(chan struct{})}
+	d := &acceptor{self: self, open: map[net.Conn]*Messages{}}
+	d.stopping, d.stop = context.WithCancel(context.Background())
+	return d
 }
 
-// serviceSet is what an acceptor hands its connections to.
-type serviceSet interface {
-	// has reports whether there is a service.
-	has(service string) bool
-	// enter takes a connection to a service, and returns when it is over, or
-	// somebody else's: kept.
-	enter(conn net.Conn, service string) (kept bool)
-}
+// serviceSet is what an acceptor hands its connections to, by name. Each function returns when its connection is over,
+// or somebody else's: kept.
+type serviceSet map[string]func(net.Conn) (kept bool)
+
+func (s serviceSet) has(service string) bool { return s[service] != nil }
 
 // watch accepts connections on a goroutine of its own until l ends, whose errors
 // in gets as well; false after the end.
 func (d *acceptor) watch(l net.Listener, in *connQueue, to serviceSet) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !d.ended { // otherwise nobody would wait for accept
+	if d.stopping.Err() == nil { // otherwise nobody would wait for accept
 		d.wg.Go(func() { d.accept(l, in, to) })
 	}
-	return !d.ended
+	return d.stopping.Err() == nil
 }
 
 func (d *acceptor) accept(l net.Listener, in *connQueue, to serviceSet) {
@@ -73,7 +74,7 @@ func (d *acceptor) accept(l net.Listener, in *connQueue, to serviceSet) {
 		d.wg.Go(func() {
 			heard, service, err := d.self.serverHandshake(conn, to.has) // which tells the other end, or the log, why not
 			d.heard(conn)
-			if err != nil || !to.enter(heard, service) {
+			if err != nil || !to[service](heard) {
 				conn.Close()
 			}
 			d.mu.Lock()
@@ -107,21 +108,17 @@ func (d *acceptor) heard(conn net.Conn) {
 func (d *acceptor) track(conn net.Conn, m *Messages) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !d.ended {
+	if d.stopping.Err() == nil {
 		d.open[conn] = m
 	}
-	return !d.ended
+	return d.stopping.Err() == nil
 }
 
 // end lets nobody in any more.
 func (d *acceptor) end() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.ended {
-		return
-	}
-	d.ended = true
-	close(d.stop)
+	d.stop()
 	for c, m := range d.open {
 		if m == nil {
 			c.Close()
@@ -156,6 +153,9 @@ func (p *connQueue) put(conn net.Conn, err error) bool {
 	}
 }
 
+// keep is the queue's function in a serviceSet.
+func (p *connQueue) keep(conn net.Conn) bool { return p.put(conn, nil) }
+
 // Accept implements net.Listener.
 func (p *connQueue) Accept() (net.Conn, error) {
 	select {
@@ -175,8 +175,8 @@ func (p *connQueue) Close() error {
 // Listen returns a listener of those connections to l that members of the cluster
 // opened to a service.
 func Listen(l net.Listener, self *Self, service string) net.Listener {
-	g := &serviceListener{newConnQueue(l), newAcceptor(self), service}
-	g.watch(l, g.connQueue, g)
+	g := &serviceListener{newConnQueue(l), newAcceptor(self)}
+	g.watch(l, g.connQueue, serviceSet{service: g.keep})
 	return g
 }
 
@@ -184,12 +184,7 @@ func Listen(l net.Listener, self *Self, service string) net.Listener {
 type serviceListener struct {
 	*connQueue
 	*acceptor
-	service string
 }
-
-func (g *serviceListener) has(service string) bool { return service == g.service }
-
-func (g *serviceListener) enter(conn net.Conn, _ string) bool { return g.put(conn, nil) }
 
 // Close implements net.Listener.
 func (g *serviceListener) Close() error {

@@ -93,10 +93,10 @@ func HandleCalls[M any, R interface {
 	proto.Message
 }, P proto.Message](s *Server, service string, handle func(context.Context, R) (P, error)) {
 	s.direct.handlers[service] = func(ctx context.Context, r proto.Message) (proto.Message, error) { return handle(ctx, r.(R)) }
-	s.HandleMessages(service, func(m *Messages, stop <-chan struct{}) {
+	s.HandleMessages(service, func(stopping context.Context, m *Messages) {
 		w := workers{work: make(chan func()), keep: make(chan struct{}, keepWorkers)}
 		defer w.stop()
-		receive(m, stop, func(requests []*Request[R]) {
+		receive(stopping, m, func(requests []*Request[R]) {
 			for _, r := range requests {
 				ctx := r.Context()
 				w.run(func() { r.Answer(handle(ctx, r.Message)) })
@@ -111,28 +111,20 @@ func HandleBatches[M any, R interface {
 	*M
 	proto.Message
 }](s *Server, service string, handle func([]*Request[R])) {
-	s.HandleMessages(service, func(m *Messages, stop <-chan struct{}) { receive(m, stop, handle) })
+	s.HandleMessages(service, func(stopping context.Context, m *Messages) { receive(stopping, m, handle) })
 }
 
 // maxBatch is the most requests that are handed over together.
 const maxBatch = 512
 
-// receive hands over what comes, until the connection ends or stop is closed, and
+// receive hands over what comes, until the connection or stopping ends, and
 // returns when all of it is answered.
 func receive[M any, R interface {
 	*M
 	proto.Message
-}](m *Messages, stop <-chan struct{}, handle func([]*Request[R])) {
+}](stopping context.Context, m *Messages, handle func([]*Request[R])) {
 	from := &caller{m: m, cancels: map[uint64]context.CancelFunc{}}
-	ended := make(chan struct{})
-	defer close(ended)
-	go func() {
-		select {
-		case <-stop:
-			m.stopReading()
-		case <-ended:
-		}
-	}()
+	defer context.AfterFunc(stopping, m.stopReading)()
 	var batch []*Request[R]
 	for {
 		b, err := m.Recv()

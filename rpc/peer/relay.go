@@ -12,8 +12,9 @@ const relayService = "https"
 
 // ListenRelayed returns the listener of the connections that Pool.DialRelay opens to port. Call it before Serve.
 func (s *Server) ListenRelayed(port net.Listener) net.Listener {
-	s.relayed = newConnQueue(sharedListener{port})
-	return s.relayed
+	relayed := newConnQueue(sharedListener{port})
+	s.services[relayService] = relayed.keep
+	return relayed
 }
 
 // sharedListener is closed by its other user.

@@ -1,6 +1,8 @@
 package peer
 
 import (
+	"context"
+	"maps"
 	"net"
 	"time"
 
@@ -11,72 +13,54 @@ import (
 // other end to read it.
 const drainTime = time.Second
 
-// MessageHandler serves one connection for messages. stop is closed when the
+// MessageHandler serves one connection for messages. stopping ends when the
 // server wants no more work: the handler answers what it has read, and returns.
 // The connection is closed after it.
-type MessageHandler func(m *Messages, stop <-chan struct{})
+type MessageHandler func(stopping context.Context, m *Messages)
 
 // Server is where a node's peers come in: gRPC, and connections for messages, on
 // one port. Services are registered before Serve.
 type Server struct {
 	*grpc.Server
 	*acceptor
-	services map[string]MessageHandler
+	// services are those that do not speak gRPC.
+	services serviceSet
 	direct   *directCalls
-	// relayed is nil without ListenRelayed.
-	relayed *connQueue
 }
 
 // NewServer returns the server of a node.
 func NewServer(self *Self) *Server {
-	return &Server{Server: newGRPC(), acceptor: newAcceptor(self), services: map[string]MessageHandler{}, direct: newDirectCalls()}
+	return &Server{Server: newGRPC(), acceptor: newAcceptor(self), services: serviceSet{}, direct: newDirectCalls()}
 }
 
 // HandleMessages makes h serve the connections that Pool.Open opens to service.
-func (s *Server) HandleMessages(service string, h MessageHandler) { s.services[service] = h }
+func (s *Server) HandleMessages(service string, h MessageHandler) {
+	s.services[service] = func(conn net.Conn) (kept bool) {
+		m := newMessages(conn)
+		if !s.track(belowTLS(conn), m) {
+			m.Close()
+			return false
+		}
+		h(s.stopping, m)
+		m.finish(drainTime)
+		return false
+	}
+}
 
 // Serve serves what l accepts until the server is stopped. It closes l.
 func (s *Server) Serve(l net.Listener) error {
 	if p, ok := l.(*pipe); ok && p.allowsDirect {
 		p.direct.Store(s.direct)
 	}
-	in := newConnQueue(l)
-	if !s.watch(l, in, &serverServices{s, in, s.GetServiceInfo()}) {
+	in, all := newConnQueue(l), maps.Clone(s.services)
+	for name := range s.GetServiceInfo() {
+		all[name] = in.keep
+	}
+	if !s.watch(l, in, all) {
 		l.Close()
 		return grpc.ErrServerStopped
 	}
 	return s.Server.Serve(in)
-}
-
-// serverServices are the services of a server: those of gRPC by their full names,
-// and those for messages.
-type serverServices struct {
-	*Server
-	grpc  *connQueue
-	kinds map[string]grpc.ServiceInfo
-}
-
-func (r *serverServices) has(service string) bool {
-	_, isGRPC := r.kinds[service]
-	return isGRPC || r.services[service] != nil || service == relayService && r.relayed != nil
-}
-
-func (r *serverServices) enter(conn net.Conn, service string) (kept bool) {
-	if service == relayService {
-		return r.relayed.put(conn, nil)
-	}
-	h := r.services[service]
-	if h == nil {
-		return r.grpc.put(conn, nil)
-	}
-	m := newMessages(conn)
-	if !r.track(belowTLS(conn), m) {
-		m.Close()
-		return false
-	}
-	h(m, r.stop)
-	m.finish(drainTime)
-	return false
 }
 
 // GracefulStop takes nothing new and returns when what is under way is answered.
