@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dorisgo/be/catalog"
 	berpc "dorisgo/be/rpc"
 	"dorisgo/internal/probe"
 	"dorisgo/meta"
@@ -24,7 +23,7 @@ const farPing = 10 * time.Millisecond
 type forwarder struct {
 	peers      *berpc.Peers
 	router     router.Router
-	backends   atomic.Pointer[[]router.Backend]
+	backends   atomic.Pointer[[]*meta.Backend]
 	leaderZone atomic.Pointer[string]
 	// far has the backends of whose last two pings one took at least farPing. A wrong entry only adds commits, whereas
 	// a missing one delays every sender, so one quick ping does not remove it.
@@ -41,7 +40,7 @@ func (f *forwarder) Route(t *meta.Table, async bool, refused []int64) int64 {
 	}
 	backends := *known
 	if len(refused) > 0 {
-		backends = slices.DeleteFunc(slices.Clone(backends), func(b router.Backend) bool { return slices.Contains(refused, b.ID) })
+		backends = slices.DeleteFunc(slices.Clone(backends), func(b *meta.Backend) bool { return slices.Contains(refused, b.ID) })
 	}
 	var zone string
 	if leaders := f.leaderZone.Load(); leaders != nil && !async {
@@ -66,9 +65,9 @@ func (f *forwarder) isFar(id int64) bool {
 	return far != nil && (*far)[id]
 }
 
-func zoneOf(id int64, backends []router.Backend) string {
-	if i := slices.IndexFunc(backends, func(b router.Backend) bool { return b.ID == id }); i >= 0 {
-		return backends[i].Zone
+func zoneOf(id int64, backends []*meta.Backend) string {
+	if i := slices.IndexFunc(backends, func(b *meta.Backend) bool { return b.ID == id }); i >= 0 {
+		return backends[i].Site.Zone
 	}
 	return ""
 }
@@ -76,17 +75,6 @@ func zoneOf(id int64, backends []router.Backend) string {
 // Load implements write.Forwarder.
 func (f *forwarder) Load(ctx context.Context, backendID int64, item *bepb.LoadItem) (*bepb.LoadReply, error) {
 	return f.peers.Load(ctx, backendID, item, f.router.GiveUpOn(backendID))
-}
-
-// follow keeps the list of backends up to date until ctx ends.
-func (f *forwarder) follow(ctx context.Context, c *catalog.Catalog) {
-	c.OnChange(ctx, func() {
-		var backends []router.Backend
-		for _, b := range c.Backends() {
-			backends = append(backends, router.BackendOf(b))
-		}
-		f.backends.Store(&backends)
-	})
 }
 
 func (f *forwarder) noteReply(r *fepb.HeartbeatReply) {

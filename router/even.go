@@ -1,12 +1,16 @@
 package router
 
-import "slices"
+import (
+	"slices"
+
+	"dorisgo/meta"
+)
 
 // Even spreads some tables evenly over the BEs that are in service, and returns the BE of each table that is not on its first choice.
 //
 // A hash alone gives the busiest of 12 BEs about three of 12 tables. So no BE gets more than its share, rounded up, and the
 // surplus goes to the first BE in each table's rank that has room. Most tables thus stay where they are when one comes or goes.
-func Even(tables []int64, backends []Backend) map[int64]int64 {
+func Even(tables []int64, backends []*meta.Backend) map[int64]int64 {
 	c, err := new(Router).among(backends)
 	if err != nil {
 		return nil

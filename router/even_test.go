@@ -3,14 +3,15 @@ package router
 import (
 	"testing"
 
+	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
 
 func TestEvenGivesNoBackendMoreThanItsShare(t *testing.T) {
 	for _, tc := range []struct{ tables, backends, share int }{{1, 3, 1}, {12, 12, 1}, {48, 12, 4}, {49, 12, 5}, {1000, 30, 34}} {
-		backends := []Backend{{ID: 1}} // a dead one
+		backends := []*meta.Backend{{ID: 1}} // a dead one
 		for i := range tc.backends {
-			backends = append(backends, Backend{ID: int64(10001 + i), Alive: true})
+			backends = append(backends, &meta.Backend{ID: int64(10001 + i), Alive: true})
 		}
 		var tables []int64
 		for i := range tc.tables {
@@ -30,7 +31,7 @@ func TestEvenGivesNoBackendMoreThanItsShare(t *testing.T) {
 }
 
 func TestAMovedTableAvoidsAnUnhealthyBackend(t *testing.T) {
-	backends := []Backend{{ID: 1, Alive: true}, {ID: 2, Alive: true}}
+	backends := []*meta.Backend{{ID: 1, Alive: true}, {ID: 2, Alive: true}}
 	for _, b := range backends {
 		var r Router
 		r.Hint(&fepb.Hints{Moved: map[int64]int64{7: b.ID}, Suspects: Suspects{b.ID: fepb.Suspicion_SLOW}})

@@ -13,20 +13,6 @@ import (
 	"dorisgo/rpc/fepb"
 )
 
-// Backend is what a choice needs to know of a BE.
-type Backend struct {
-	ID             int64
-	BootEpoch      uint64
-	Alive          bool
-	Decommissioned bool
-	Zone           string
-}
-
-// BackendOf describes a BE of the catalog.
-func BackendOf(b *meta.Backend) Backend {
-	return Backend{ID: b.ID, BootEpoch: b.BootEpoch, Alive: b.Alive, Decommissioned: b.Decommissioned, Zone: b.Site.Zone}
-}
-
 // Table is what a choice needs to know of a table.
 type Table struct {
 	ID int64
@@ -68,7 +54,7 @@ func (r *Router) Flight(backendID int64) *fepb.FlightPort {
 }
 
 // Group is the BE of a group commit load.
-func (r *Router) Group(t Table, backends []Backend) (int64, error) {
+func (r *Router) Group(t Table, backends []*meta.Backend) (int64, error) {
 	c, err := r.among(backends)
 	if err != nil {
 		return 0, err
@@ -81,14 +67,14 @@ func (r *Router) Group(t Table, backends []Backend) (int64, error) {
 		return among[rand.IntN(width)], nil
 	}
 	c.prefer(r.Near(t.Zone))
-	if id, moved := c.hints.GetMoved()[t.ID]; moved && slices.ContainsFunc(backends, func(b Backend) bool { return b.ID == id && c.takes(b) }) {
+	if id, moved := c.hints.GetMoved()[t.ID]; moved && slices.ContainsFunc(backends, func(b *meta.Backend) bool { return b.ID == id && c.takes(b) }) {
 		return id, nil
 	}
 	return c.best(t.ID), nil
 }
 
 // Any is the BE of a load that merges with no other: the next one in turn, if possible within a zone.
-func (r *Router) Any(zone string, backends []Backend) (int64, error) {
+func (r *Router) Any(zone string, backends []*meta.Backend) (int64, error) {
 	c, err := r.among(backends)
 	if err != nil {
 		return 0, doriserr.New(doriserr.NoBackend, "No backend available for load, please check the status of your backends., policy: round_robin")
@@ -113,7 +99,7 @@ type candidates struct {
 	hints    *fepb.Hints
 	stops    stopEpochs
 	suspects Suspects
-	backends []Backend
+	backends []*meta.Backend
 	drawback drawback
 	near     Near
 	usable   int
@@ -127,7 +113,7 @@ const (
 	worst = 2 * drawback(fepb.Suspicion_BROKEN)
 )
 
-func (r *Router) among(backends []Backend) (candidates, error) {
+func (r *Router) among(backends []*meta.Backend) (candidates, error) {
 	c := candidates{hints: r.hints.Load(), stops: r.stops.load(), suspects: r.Suspects(), backends: backends}
 	alive := false
 	for ; c.drawback <= worst; c.drawback++ {
@@ -147,15 +133,15 @@ func (r *Router) among(backends []Backend) (candidates, error) {
 	return c, doriserr.New(doriserr.NoBackend, "No suitable backend , backends = [%s]", c.describe())
 }
 
-func (c *candidates) takes(b Backend) bool {
-	return b.Alive && !c.leaves(b) && c.drawbackOf(b) == c.drawback && (c.near.Zone == "" || c.near.Has(b.ID, b.Zone))
+func (c *candidates) takes(b *meta.Backend) bool {
+	return b.Alive && !c.leaves(b) && c.drawbackOf(b) == c.drawback && (c.near.Zone == "" || c.near.Has(b.ID, b.Site.Zone))
 }
 
 // prefer keeps only the near candidates, if there are any.
 func (c *candidates) prefer(near Near) {
 	n := 0
 	for _, b := range c.backends {
-		if near.Has(b.ID, b.Zone) && c.takes(b) {
+		if near.Has(b.ID, b.Site.Zone) && c.takes(b) {
 			n++
 		}
 	}
@@ -164,7 +150,7 @@ func (c *candidates) prefer(near Near) {
 	}
 }
 
-func (c *candidates) drawbackOf(b Backend) drawback {
+func (c *candidates) drawbackOf(b *meta.Backend) drawback {
 	d := 2 * drawback(c.suspects[b.ID])
 	if slices.Contains(c.hints.GetFull(), b.ID) {
 		return max(d, full)
@@ -172,7 +158,7 @@ func (c *candidates) drawbackOf(b Backend) drawback {
 	return d
 }
 
-func (c *candidates) leaves(b Backend) bool {
+func (c *candidates) leaves(b *meta.Backend) bool {
 	return b.Decommissioned || stopping(c.hints, c.stops, b.ID, b.BootEpoch)
 }
 

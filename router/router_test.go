@@ -6,18 +6,19 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
 
-func bes(n int) []Backend {
-	out := make([]Backend, n)
+func bes(n int) []*meta.Backend {
+	out := make([]*meta.Backend, n)
 	for i := range out {
-		out[i] = Backend{ID: int64(10001 + i), Alive: true}
+		out[i] = &meta.Backend{ID: int64(10001 + i), Alive: true}
 	}
 	return out
 }
 
-func group(t *testing.T, r *Router, table Table, b []Backend) int64 {
+func group(t *testing.T, r *Router, table Table, b []*meta.Backend) int64 {
 	t.Helper()
 	id, err := r.Group(table, b)
 	if err != nil {
@@ -49,13 +50,13 @@ func TestTablesSpreadOverBackends(t *testing.T) {
 // or silent.
 func TestLossOfABackendMovesItsTablesAlone(t *testing.T) {
 	const lost = 10003
-	for name, lose := range map[string]func(*Router, *Backend){
-		"dead":     func(_ *Router, b *Backend) { b.Alive = false },
-		"draining": func(_ *Router, b *Backend) { b.Decommissioned = true },
-		"stopping": func(r *Router, _ *Backend) { r.Hint(&fepb.Hints{Stopping: []int64{lost}}) },
-		"told":     func(r *Router, b *Backend) { r.NoteStopping(lost, b.BootEpoch) },
-		"full":     func(r *Router, _ *Backend) { r.Hint(&fepb.Hints{Full: []int64{lost}}) },
-		"silent":   func(r *Router, _ *Backend) { r.Avoid(Suspects{lost: fepb.Suspicion_SILENT}) },
+	for name, lose := range map[string]func(*Router, *meta.Backend){
+		"dead":     func(_ *Router, b *meta.Backend) { b.Alive = false },
+		"draining": func(_ *Router, b *meta.Backend) { b.Decommissioned = true },
+		"stopping": func(r *Router, _ *meta.Backend) { r.Hint(&fepb.Hints{Stopping: []int64{lost}}) },
+		"told":     func(r *Router, b *meta.Backend) { r.NoteStopping(lost, b.BootEpoch) },
+		"full":     func(r *Router, _ *meta.Backend) { r.Hint(&fepb.Hints{Full: []int64{lost}}) },
+		"silent":   func(r *Router, _ *meta.Backend) { r.Avoid(Suspects{lost: fepb.Suspicion_SILENT}) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			var r Router
@@ -64,7 +65,7 @@ func TestLossOfABackendMovesItsTablesAlone(t *testing.T) {
 				before[id] = group(t, &r, Table{ID: id}, bes(4))
 			}
 			now := bes(4)
-			lose(&r, &now[lost-10001])
+			lose(&r, now[lost-10001])
 			for id := range int64(200) {
 				after := group(t, &r, Table{ID: id}, now)
 				if before[id] != lost && before[id] != after {
@@ -91,7 +92,7 @@ func TestAStopEndsWithItsIncarnation(t *testing.T) {
 	r.NoteStopping(id, 4)
 	r.Hint(&fepb.Hints{})
 	for epoch, want := range map[uint64]bool{4: false, 5: false, 6: true} {
-		_, err := r.Group(Table{ID: 1}, []Backend{{ID: id, BootEpoch: epoch, Alive: true}})
+		_, err := r.Group(Table{ID: 1}, []*meta.Backend{{ID: id, BootEpoch: epoch, Alive: true}})
 		if got := err == nil; got != want {
 			t.Errorf("in boot epoch %d the backend gets loads: %t, want %t", epoch, got, want)
 		}
@@ -199,12 +200,12 @@ func TestSaturatedTableSpreadsAndComesBack(t *testing.T) {
 
 func TestNobodyToChoose(t *testing.T) {
 	var r Router
-	dead := []Backend{{ID: 1}}
+	dead := []*meta.Backend{{ID: 1}}
 	_, err := r.Group(Table{ID: 1}, dead)
 	if !doriserr.Is(err, doriserr.NoBackend) || err.Error() != "No alive backend" {
 		t.Errorf("got %v", err)
 	}
-	_, err = r.Group(Table{ID: 1}, []Backend{{ID: 1, Alive: true, Decommissioned: true}})
+	_, err = r.Group(Table{ID: 1}, []*meta.Backend{{ID: 1, Alive: true, Decommissioned: true}})
 	if err == nil || !strings.Contains(err.Error(), "{ beId=1, alive=true, active=true, decommission=true }") {
 		t.Errorf("got %v", err)
 	}

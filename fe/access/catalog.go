@@ -13,7 +13,6 @@ import (
 	"dorisgo/fe/session"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
-	"dorisgo/router"
 	"dorisgo/sql/partition"
 )
 
@@ -100,8 +99,8 @@ func (c *Catalog) Past(t *meta.Table, now time.Time) ([]*meta.Partition, error) 
 type Snapshot struct {
 	// Index is the catalog's; applied is a log index whose state was seen to have it.
 	Index, applied uint64
-	// Routes are the backends as the router sees them.
-	Routes   []router.Backend
+	// Routes are the backends in order, as the router takes them.
+	Routes   []*meta.Backend
 	Backends map[int64]*meta.Backend
 	Users    map[string]*meta.User
 	roles    map[string]*meta.Role
@@ -145,7 +144,7 @@ func (c *Catalog) Snapshot() *Snapshot {
 			set.roles[r.Name] = r
 		}
 		for _, b := range st.Backends() {
-			set.Routes = append(set.Routes, router.BackendOf(b))
+			set.Routes = append(set.Routes, b)
 			set.Backends[b.ID] = b
 		}
 	})

@@ -57,7 +57,7 @@ func (d *Dispatcher) routeAround(to aim, tried map[int64]bool) (_ *meta.Backend,
 	set := d.Catalog.Snapshot()
 	list := set.Routes
 	if len(tried) > 0 {
-		list = slices.DeleteFunc(slices.Clone(list), func(b router.Backend) bool { return tried[b.ID] })
+		list = slices.DeleteFunc(slices.Clone(list), func(b *meta.Backend) bool { return tried[b.ID] })
 	}
 	var id int64
 	if t := to.table; t != nil {

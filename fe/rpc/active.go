@@ -77,7 +77,7 @@ func (a *activeTables) count(t *meta.Table, group *txn.Txn, now time.Time) {
 	}
 }
 
-func (a *activeTables) sumUp(now time.Time, backends func() []router.Backend) activity {
+func (a *activeTables) sumUp(now time.Time, catalog meta.Viewer) activity {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if now.Sub(a.summed) < sumUpEvery {
@@ -87,18 +87,7 @@ func (a *activeTables) sumUp(now time.Time, backends func() []router.Backend) ac
 	maps.DeleteFunc(a.movable, func(_ int64, at time.Time) bool { return now.Sub(at) >= placedFor })
 	a.summed, a.last = now, activity{tables: len(a.committed), spread: a.work.Spread(now)}
 	if len(a.movable) > 1 {
-		a.last.moved = router.Even(slices.Collect(maps.Keys(a.movable)), backends())
+		a.last.moved = router.Even(slices.Collect(maps.Keys(a.movable)), meta.Read(catalog, (*meta.State).Backends))
 	}
 	return a.last
-}
-
-func (s *Server) activity() activity {
-	return s.active.sumUp(time.Now(), func() (backends []router.Backend) {
-		s.node.View(func(st *meta.State) {
-			for _, b := range st.Backends() {
-				backends = append(backends, router.BackendOf(b))
-			}
-		})
-		return backends
-	})
 }

@@ -29,7 +29,7 @@ func (h *hints) get() (now *fepb.Hints, changed <-chan struct{}) {
 // hint sums up what BEs reported. When it returns, this FE routes by it.
 func (s *Server) hint() {
 	next := &fepb.Hints{Spread: s.pressure.Spread(time.Now()), Flight: map[int64]*fepb.FlightPort{}, Suspects: s.cfg.Router.Pinged()}
-	next.Moved = s.activity().moved
+	next.Moved = s.active.sumUp(time.Now(), s.node).moved
 	s.hints.mu.Lock()
 	defer s.hints.mu.Unlock()
 	for id, b := range s.cfg.Reports.LastBeats() {
@@ -56,7 +56,7 @@ func (s *Server) hint() {
 // addHints tells a BE what it needs to pace its groups, and to route the loads that it forwards.
 func (s *Server) addHints(reply *fepb.HeartbeatReply) {
 	now, _ := s.hints.get()
-	active := s.activity()
+	active := s.active.sumUp(time.Now(), s.node)
 	reply.ActiveTables = int32(active.tables)
 	reply.Stopping = now.Stopping
 	reply.Full = now.Full

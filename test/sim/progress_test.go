@@ -81,9 +81,9 @@ func (p *progress) createTables() {
 // firstChoice is the backend that gets a table's small loads in a sound cluster.
 func (c *cluster) firstChoice(name string) (n *node) {
 	table, _ := c.table(name)
-	var all []router.Backend
+	var all []*meta.Backend
 	for _, b := range c.be {
-		all = append(all, router.Backend{ID: b.backend().ID, Alive: true})
+		all = append(all, &meta.Backend{ID: b.backend().ID, Alive: true})
 	}
 	id, err := new(router.Router).Group(router.Table{ID: table.ID}, all)
 	if err != nil {
