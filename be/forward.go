@@ -3,10 +3,10 @@ package be
 import (
 	"context"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	berpc "dorisgo/be/rpc"
+	"dorisgo/internal/latest"
 	"dorisgo/internal/probe"
 	"dorisgo/meta"
 	"dorisgo/router"
@@ -23,34 +23,30 @@ const farPing = 10 * time.Millisecond
 type forwarder struct {
 	peers      *berpc.Peers
 	router     router.Router
-	backends   atomic.Pointer[[]*meta.Backend]
-	leaderZone atomic.Pointer[string]
+	backends   latest.Value[[]*meta.Backend]
+	leaderZone latest.Value[string]
 	// far has the backends of whose last two pings one took at least farPing. A wrong entry only adds commits, whereas
 	// a missing one delays every sender, so one quick ping does not remove it.
-	far atomic.Pointer[map[int64]bool]
+	far latest.Value[map[int64]bool]
 	// lastPings belongs to the caller of noteLinks.
 	lastPings map[int64]time.Duration
 }
 
 // Route implements write.Forwarder.
 func (f *forwarder) Route(t *meta.Table, async bool, refused []int64) int64 {
-	known := f.backends.Load()
-	if known == nil {
-		return 0
-	}
-	backends := *known
+	backends := f.backends.Get()
 	if len(refused) > 0 {
 		backends = slices.DeleteFunc(slices.Clone(backends), func(b *meta.Backend) bool { return slices.Contains(refused, b.ID) })
 	}
 	var zone string
-	if leaders := f.leaderZone.Load(); leaders != nil && !async {
-		zone = *leaders
+	if !async {
+		zone = f.leaderZone.Get()
 	}
 	table := router.TableOf(t, zone)
 	table.Here = f.peers.Self
 	table.OneBE = table.OneBE || async && !t.Spreads()
 	id, err := f.router.Group(table, backends)
-	if err == nil && async && !table.OneBE && f.isFar(id) {
+	if err == nil && async && !table.OneBE && f.far.Get()[id] {
 		table.Zone = zoneOf(f.peers.Self, backends)
 		id, err = f.router.Group(table, backends)
 	}
@@ -58,11 +54,6 @@ func (f *forwarder) Route(t *meta.Table, async bool, refused []int64) int64 {
 		return 0
 	}
 	return id
-}
-
-func (f *forwarder) isFar(id int64) bool {
-	far := f.far.Load()
-	return far != nil && (*far)[id]
 }
 
 func zoneOf(id int64, backends []*meta.Backend) string {
@@ -80,7 +71,7 @@ func (f *forwarder) Load(ctx context.Context, backendID int64, item *bepb.LoadIt
 func (f *forwarder) noteReply(r *fepb.HeartbeatReply) {
 	f.router.Hint(&fepb.Hints{Stopping: r.Stopping, Full: r.Full, Spread: r.Spread, Moved: r.Moved, Suspects: r.Suspects})
 	f.router.SetBusy(r.Busy)
-	f.leaderZone.Store(&r.LeaderZone)
+	f.leaderZone.Set(r.LeaderZone)
 }
 
 // noteLinks avoids the backends that do not answer this one, although the leader may reach them, and notes the far ones.
@@ -97,6 +88,6 @@ func (f *forwarder) noteLinks(links map[int64]probe.Reading[*bepb.Vitals]) {
 		}
 	}
 	f.router.Avoid(silent)
-	f.far.Store(&far)
+	f.far.Set(far)
 	f.lastPings = pings
 }

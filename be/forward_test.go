@@ -23,7 +23,7 @@ func TestABackendIsFarUntilTwoPingsAreQuick(t *testing.T) {
 		{time.Millisecond, false},
 	} {
 		f.noteLinks(map[int64]probe.Reading[*bepb.Vitals]{id: {Took: ping.took}})
-		if got := f.isFar(id); got != ping.far {
+		if got := f.far.Get()[id]; got != ping.far {
 			t.Errorf("after ping %d of %v, far is %t, want %t", i, ping.took, got, ping.far)
 		}
 	}

@@ -70,7 +70,7 @@ func (o *orphans) readNames() {
 					names[id] = name
 				}
 			}
-			o.names.Store(&names)
+			o.names.Set(names)
 			return
 		}
 		if !errors.Is(err, fs.ErrNotExist) {
@@ -94,17 +94,10 @@ func (o *orphans) namesIn(root, file string) (map[int64]partitionName, error) {
 	return r.Partitions, nil
 }
 
-func (o *orphans) knownNames() map[int64]partitionName {
-	if names := o.names.Load(); names != nil {
-		return *names
-	}
-	return nil
-}
-
 // tableIDs are by partition. They include those of the catalog that have no names yet.
 func (o *orphans) tableIDs() map[int64]int64 {
 	ids := map[int64]int64{}
-	for id, name := range o.knownNames() {
+	for id, name := range o.names.Get() {
 		ids[id] = name.TableID
 	}
 	for _, t := range o.n.Catalog.Tables() {
@@ -126,7 +119,7 @@ func (o *orphans) noteNames(context.Context) (err error) {
 	if o.recent != nil {
 		err = o.writeNames(recentNamesFile, o.recent)
 	} else {
-		err = o.writeNames(namesFile, o.knownNames())
+		err = o.writeNames(namesFile, o.names.Get())
 	}
 	o.unwritten = err != nil
 	if err != nil {
@@ -157,7 +150,7 @@ func (o *orphans) follow(index uint64) {
 	for _, db := range o.n.Catalog.Databases() {
 		databases[db.ID] = db.Name
 	}
-	r := renaming{before: o.knownNames(), changed: map[int64]bool{}, index: index, epoch: epoch}
+	r := renaming{before: o.names.Get(), changed: map[int64]bool{}, index: index, epoch: epoch}
 	all := o.recent == nil || len(r.before) <= fewNames || len(o.recent)*len(o.recent) > 2*len(r.before) || epoch != o.epoch || !maps.Equal(databases, o.databases)
 	o.index, o.epoch, o.databases = index, epoch, databases
 	stored := map[int64]bool{}
@@ -179,7 +172,7 @@ func (o *orphans) follow(index uint64) {
 			r.noteTable(now, databases[now.DBID], o.n.ID, stored)
 		}
 	})
-	o.names.Store(&r.names)
+	o.names.Set(r.names)
 	if all {
 		if len(o.recent) > 0 || o.recent == nil && len(r.names) > fewNames || !maps.Equal(r.names, r.before) {
 			o.recent, o.unwritten = nil, true

@@ -52,7 +52,7 @@ func TestAChangeOfTheCatalogWritesFewNames(t *testing.T) {
 			placed, table := map[int64]replica.Info{}, l.n.Catalog.Tables()[1]
 			l.n.eachReplica(func(p *meta.Partition, tablet *meta.Tablet, r meta.Replica) {
 				placed[tablet.ID] = replica.Info{PartitionID: p.ID, TabletID: tablet.ID, ReplicaID: r.ID}
-				if name := read.knownNames()[p.ID]; name.Partition != p.Name || name.Unused != (p.Name == "p5" && table.PartitionByName("p5") == nil) {
+				if name := read.names.Get()[p.ID]; name.Partition != p.Name || name.Unused != (p.Name == "p5" && table.PartitionByName("p5") == nil) {
 					t.Fatalf("step %d: partition %s has the name %+v", i, p.Name, name)
 				}
 				if _, ok := l.f.heard.Replica(l.n.ID, tablet.ID, r.ID); !ok {

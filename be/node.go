@@ -562,7 +562,7 @@ func (n *Node) serve() error {
 	n.wg.Go(func() { retryWALs(n.ctx, n.Catalog, n.Groups.Retry) })
 	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, n.Groups.Review) })
 	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, giveUpOnDead(n.Catalog.Backends, cfg.Pool.HangUp)) })
-	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, func() { n.forwarder.backends.Store(new(n.Catalog.Backends())) }) })
+	n.wg.Go(func() { n.Catalog.OnChange(n.ctx, func() { n.forwarder.backends.Set(n.Catalog.Backends()) }) })
 	n.wg.Go(func() { n.Writer.Run(n.ctx) })
 	if cfg.NewHTTP != nil {
 		n.front.Ask(n.ready)

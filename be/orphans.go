@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"dorisgo/internal/latest"
 	"dorisgo/internal/orphan"
 	"dorisgo/load"
 	"dorisgo/rpc/fepb"
@@ -23,7 +24,7 @@ type orphans struct {
 	n *Node
 	// forgotten is nil until the leader has answered a heartbeat.
 	forgotten atomic.Pointer[[]*fepb.IDRange]
-	names     atomic.Pointer[map[int64]partitionName]
+	names     latest.Value[map[int64]partitionName]
 
 	// This belongs to the goroutine of noteNames.
 	namesState
@@ -46,7 +47,7 @@ func (o *orphans) List() ([]*fepb.OrphanPartition, error) {
 	}
 	var out []*fepb.OrphanPartition
 	for _, id := range slices.Sorted(maps.Keys(held)) {
-		name := o.knownNames()[id]
+		name := o.names.Get()[id]
 		p := &fepb.OrphanPartition{
 			Id: id, Db: name.DB, Table: name.Table, TableId: name.TableID, Name: name.Partition, Unused: name.Unused,
 			MetaEpoch: name.MetaEpoch, CatalogIndex: name.Index, Replicas: replicaStates(held[id]),

@@ -165,7 +165,7 @@ func (f *field) set(text string) error {
 	}
 	store()
 	if f.from != nil {
-		f.from.v.Store(new(string))
+		f.from.v.Set("")
 	}
 	return nil
 }

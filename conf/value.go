@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/docker/go-units"
+
+	"dorisgo/internal/latest"
 )
 
 // Int is an integer key.
@@ -79,15 +81,10 @@ func (b *Bool) parse(text string) (func(), float64, error) {
 }
 
 // Text is a key with free text.
-type Text struct{ v atomic.Pointer[string] }
+type Text struct{ v latest.Value[string] }
 
 // Get is the present value.
-func (t *Text) Get() string {
-	if p := t.v.Load(); p != nil {
-		return *p
-	}
-	return ""
-}
+func (t *Text) Get() string { return t.v.Get() }
 
 func (t *Text) String() string { return t.Get() }
 
@@ -104,7 +101,7 @@ func (t *Text) List(sep string) []string {
 }
 
 func (t *Text) parse(text string) (func(), float64, error) {
-	return func() { t.v.Store(&text) }, 0, nil
+	return func() { t.v.Set(text) }, 0, nil
 }
 
 // secretFile is the path of a file that has the value of a secret key.
@@ -115,7 +112,7 @@ type secretFile struct {
 
 func (s *secretFile) parse(path string) (func(), float64, error) {
 	if path == "" {
-		return func() { s.v.Store(&path) }, 0, nil
+		return func() { s.v.Set(path) }, 0, nil
 	}
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -127,7 +124,7 @@ func (s *secretFile) parse(path string) (func(), float64, error) {
 		return nil, 0, fmt.Errorf("the first line of %s is empty", path)
 	}
 	store, _, err := s.into.at.parse(value)
-	return func() { store(); s.v.Store(&path) }, 0, err
+	return func() { store(); s.v.Set(path) }, 0, err
 }
 
 // Size is a key in bytes, or in percent of something that the user of the key

@@ -14,12 +14,7 @@ func (n Near) Has(id int64, zone string) bool {
 }
 
 // SetBusy replaces the list of the backends that have too much work. It is not changed afterwards.
-func (r *Router) SetBusy(ids []int64) { r.busy.Store(&ids) }
+func (r *Router) SetBusy(ids []int64) { r.busy.Set(ids) }
 
 // Near returns those of a zone.
-func (r *Router) Near(zone string) Near {
-	if busy := r.busy.Load(); busy != nil {
-		return Near{zone, *busy}
-	}
-	return Near{Zone: zone}
-}
+func (r *Router) Near(zone string) Near { return Near{zone, r.busy.Get()} }

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"dorisgo/doriserr"
+	"dorisgo/internal/latest"
 	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
 )
@@ -36,7 +37,7 @@ type Router struct {
 	hints      atomic.Pointer[fepb.Hints]
 	suspicions suspicions
 	stops      stops
-	busy       atomic.Pointer[[]int64]
+	busy       latest.Value[[]int64]
 	next       atomic.Uint64
 }
 
@@ -114,7 +115,7 @@ const (
 )
 
 func (r *Router) among(backends []*meta.Backend) (candidates, error) {
-	c := candidates{hints: r.hints.Load(), stops: r.stops.load(), suspects: r.Suspects(), backends: backends}
+	c := candidates{hints: r.hints.Load(), stops: r.stops.epochs.Get(), suspects: r.Suspects(), backends: backends}
 	alive := false
 	for ; c.drawback <= worst; c.drawback++ {
 		for _, b := range backends {

@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 
+	"dorisgo/internal/latest"
 	"dorisgo/rpc/fepb"
 )
 
@@ -15,14 +15,7 @@ type stopEpochs map[int64]uint64
 // stops is copied on write, since every load reads it.
 type stops struct {
 	mu     sync.Mutex
-	epochs atomic.Pointer[stopEpochs]
-}
-
-func (s *stops) load() stopEpochs {
-	if epochs := s.epochs.Load(); epochs != nil {
-		return *epochs
-	}
-	return nil
+	epochs latest.Value[stopEpochs]
 }
 
 // NoteStopping keeps loads from a BE until the BE has a later boot epoch.
@@ -30,14 +23,14 @@ func (r *Router) NoteStopping(backendID int64, bootEpoch uint64) {
 	r.stops.mu.Lock()
 	defer r.stops.mu.Unlock()
 	epochs := stopEpochs{}
-	maps.Copy(epochs, r.stops.load())
+	maps.Copy(epochs, r.stops.epochs.Get())
 	epochs[backendID] = max(epochs[backendID], bootEpoch)
-	r.stops.epochs.Store(&epochs)
+	r.stops.epochs.Set(epochs)
 }
 
 // Stopping reports whether a BE has told this FE or the leader that it takes no more loads.
 func (r *Router) Stopping(backendID int64, bootEpoch uint64) bool {
-	return stopping(r.hints.Load(), r.stops.load(), backendID, bootEpoch)
+	return stopping(r.hints.Load(), r.stops.epochs.Get(), backendID, bootEpoch)
 }
 
 func stopping(hints *fepb.Hints, epochs stopEpochs, backendID int64, bootEpoch uint64) bool {

@@ -5,9 +5,9 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
+	"dorisgo/internal/latest"
 	"dorisgo/rpc/fepb"
 )
 
@@ -41,7 +41,7 @@ type suspicions struct {
 	mu     sync.Mutex
 	pinged Suspects
 	failed map[int64]time.Time
-	merged atomic.Pointer[Suspects]
+	merged latest.Value[Suspects]
 }
 
 // Avoid replaces the suspects that this frontend's pings have found. Its regular calls also end old doubts.
@@ -67,7 +67,7 @@ func (r *Router) merge(change func(*suspicions)) {
 	for id := range s.failed {
 		all.Raise(id, fepb.Suspicion_DOUBTFUL)
 	}
-	s.merged.Store(&all)
+	s.merged.Set(all)
 }
 
 // Pinged are the suspects of the last Avoid, which a leader passes on. They must not be changed. A nil Router has none.
@@ -81,12 +81,7 @@ func (r *Router) Pinged() Suspects {
 }
 
 // Suspects are those of this frontend's pings, loads and queries, and of the leader's pings. They must not be changed.
-func (r *Router) Suspects() Suspects {
-	if s := r.suspicions.merged.Load(); s != nil {
-		return *s
-	}
-	return nil
-}
+func (r *Router) Suspects() Suspects { return r.suspicions.merged.Get() }
 
 // silentCall is how long a call waits for a backend that has fallen silent.
 const silentCall = 3 * time.Second

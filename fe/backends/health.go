@@ -4,9 +4,9 @@ import (
 	"context"
 	"log/slog"
 	"slices"
-	"sync/atomic"
 	"time"
 
+	"dorisgo/internal/latest"
 	"dorisgo/internal/probe"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
@@ -44,7 +44,7 @@ type Health struct {
 	GiveUp func(*meta.Backend)
 	Logger *slog.Logger
 
-	last atomic.Pointer[verdict]
+	last latest.Value[verdict]
 }
 
 // Reach is how well a frontend is connected to the backends, including those that count as dead.
@@ -58,17 +58,10 @@ type Reach struct {
 }
 
 // Reach is that of the last poll.
-func (h *Health) Reach() Reach { return h.verdict().reach }
+func (h *Health) Reach() Reach { return h.last.Get().reach }
 
 // Faults are those of the last poll.
-func (h *Health) Faults() []Fault { return h.verdict().faults }
-
-func (h *Health) verdict() verdict {
-	if v := h.last.Load(); v != nil {
-		return *v
-	}
-	return verdict{}
-}
+func (h *Health) Faults() []Fault { return h.last.Get().faults }
 
 // incarnation is one run of a backend's process.
 type incarnation struct {
@@ -118,7 +111,7 @@ func (h *Health) follow(was, is sighting) sighting {
 	is.beats = is.Silent && h.Beats != nil && h.Beats(is.ID)
 	// Writes have to resume within 10 s of the loss of a zone, and a silent connection lasts for 15.
 	lostWithZone := was.Silent && was.Alive && !is.Alive && is.Site.Zone != ""
-	is.stuck = is.Answer.GetStuck() && h.verdict().suspects.Broken(is.ID)
+	is.stuck = is.Answer.GetStuck() && h.last.Get().suspects.Broken(is.ID)
 	if lostWithZone || is.stuck && !was.stuck {
 		h.GiveUp(is.Backend)
 	}
@@ -126,8 +119,8 @@ func (h *Health) follow(was, is sighting) sighting {
 }
 
 func (h *Health) publish(v *verdict) {
-	was := h.verdict().suspects
-	h.last.Store(v)
+	was := h.last.Get().suspects
+	h.last.Set(*v)
 	h.Tell(v.suspects)
 	if h.TellBusy != nil {
 		h.TellBusy(v.busy)

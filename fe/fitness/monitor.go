@@ -15,6 +15,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/backends"
+	"dorisgo/internal/latest"
 	"dorisgo/internal/probe"
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
@@ -61,7 +62,7 @@ type Monitor struct {
 	Disk   *probe.Disk
 	Logger *slog.Logger
 
-	last atomic.Pointer[survey]
+	last latest.Value[survey]
 	// unconfirmed counts the polls since the metadata was last found to be current.
 	unconfirmed atomic.Int64
 	// heard has the last report of each frontend that has called this one, by id.
@@ -108,7 +109,7 @@ type survey struct {
 }
 
 // Health returns this frontend's report for the other frontends, or nil if there are none. The caller must not change it.
-func (m *Monitor) Health() *fepb.FrontendHealth { return m.survey().own }
+func (m *Monitor) Health() *fepb.FrontendHealth { return m.last.Get().own }
 
 // Unfit is nil unless clients are better served elsewhere.
 func (m *Monitor) Unfit() error {
@@ -120,7 +121,7 @@ func (m *Monitor) Unfit() error {
 
 // Outdone is like Unfit, but nil while no other frontend is ready either, as during an election.
 func (m *Monitor) Outdone() error {
-	for _, other := range m.survey().others {
+	for _, other := range m.last.Get().others {
 		if other != nil && other.Unready == "" {
 			return m.Unfit()
 		}
@@ -129,12 +130,12 @@ func (m *Monitor) Outdone() error {
 }
 
 // Faults are the links and disks of frontends that fail or are slow, except for this frontend's links to single backends.
-func (m *Monitor) Faults() []backends.Fault { return m.survey().faults }
+func (m *Monitor) Faults() []backends.Fault { return m.last.Get().faults }
 
 // SenderNotices are those of all frontends.
 func (m *Monitor) SenderNotices() []*fepb.SenderNotice {
 	list := m.Notices()
-	for _, other := range m.survey().others {
+	for _, other := range m.last.Get().others {
 		list = append(list, other.GetSenderNotices()...)
 	}
 	return list
@@ -142,7 +143,7 @@ func (m *Monitor) SenderNotices() []*fepb.SenderNotice {
 
 // GivesWayFor reports whether this frontend would hand over its leadership if it lost a backend.
 func (m *Monitor) GivesWayFor(backendID int64) bool {
-	s := m.survey()
+	s := m.last.Get()
 	for _, other := range s.others {
 		own := proto.CloneOf(s.own)
 		own.Mutual = without(own.Mutual, backendID)
@@ -151,13 +152,6 @@ func (m *Monitor) GivesWayFor(backendID int64) bool {
 		}
 	}
 	return false
-}
-
-func (m *Monitor) survey() survey {
-	if s := m.last.Load(); s != nil {
-		return *s
-	}
-	return survey{}
 }
 
 // Run polls until ctx ends. It leaves a write to a hung disk behind, so that the process can exit.
@@ -174,7 +168,7 @@ func (m *Monitor) Run(ctx context.Context) {
 		if len(others) == 0 {
 			// The only frontend gives way to nobody, but the status must tell why all commits wait.
 			alone := &survey{own: &fepb.FrontendHealth{DiskHangs: disk.Poll(ctx, []*probe.Disk{m.Disk})[m.Disk].Silent}}
-			m.last.Store(&survey{faults: slices.Collect(maps.Values(alone.findFaults(m.Node.ID(), names)))})
+			m.last.Set(survey{faults: slices.Collect(maps.Values(alone.findFaults(m.Node.ID(), names)))})
 			retry.Sleep(ctx, 3*pollInterval) // spares the disk of an idle standalone
 			continue
 		}
@@ -237,7 +231,7 @@ func (m *Monitor) nodes() (others []peer.Node, n names) {
 }
 
 func (m *Monitor) layout() layout {
-	if l := m.survey().layout; time.Now().Before(l.expires) {
+	if l := m.last.Get().layout; time.Now().Before(l.expires) {
 		return l
 	}
 	return layout{expires: time.Now().Add(layoutLife), replicaSets: sync.OnceValue(func() [][]int64 {
@@ -312,7 +306,7 @@ func (m *Monitor) publish(s *survey) {
 	default:
 		m.Logger.Warn("this frontend is not ready", "why", "it "+why)
 	}
-	m.last.Store(s)
+	m.last.Set(*s)
 }
 
 // handOverTime bounds the pause in the polls. Raft finishes a slower transfer by itself.

@@ -21,6 +21,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"dorisgo/internal/latest"
 	"dorisgo/internal/retry"
 	"dorisgo/internal/trust"
 )
@@ -82,7 +83,8 @@ const maxMeta = memberlist.MetaMaxSize
 // Start listens and joins the seeds in the background, again and again until
 // they are members. It fails only if it cannot listen.
 func Start(cfg Config) (*Gossip, error) {
-	s := &said{info: cfg.Info}
+	s := &said{}
+	s.Set(cfg.Info)
 	longest := cfg.Info
 	longest.Cluster = strings.Repeat("x", 36) // a UUID
 	if b := encode(longest); len(b) > maxMeta {
@@ -232,9 +234,9 @@ func (g *Gossip) missing(ctx context.Context, seeds []string) []string {
 
 // Belong says from now on that this node belongs to a cluster.
 func (g *Gossip) Belong(cluster string) error {
-	g.said.mu.Lock()
-	g.said.info.Cluster = cluster
-	g.said.mu.Unlock()
+	info := g.said.Get()
+	info.Cluster = cluster
+	g.said.Set(info)
 	if err := g.list.UpdateNode(time.Second); err != nil {
 		return fmt.Errorf("gossip has not spread which cluster this node belongs to: %w", err)
 	}
@@ -271,17 +273,9 @@ func (g *Gossip) Stop() error {
 }
 
 // said gives memberlist what this node says of itself; nothing else rides on gossip.
-type said struct {
-	mu   sync.Mutex
-	info Info
-}
+type said struct{ latest.Value[Info] }
 
-func (s *said) NodeMeta(int) []byte {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return encode(s.info)
-}
-
+func (s *said) NodeMeta(int) []byte           { return encode(s.Get()) }
 func (*said) NotifyMsg([]byte)                {}
 func (*said) GetBroadcasts(int, int) [][]byte { return nil }
 func (*said) LocalState(bool) []byte          { return nil }

@@ -3,7 +3,7 @@ package lint
 // tiers lists the packages of each tier, lowest first. A package imports only
 // from lower tiers and from its own folder (the path up to the entry).
 var tiers = [][]string{
-	0: {"doriserr", "value", "conf", "rpc/metapb", "rpc/fepb", "rpc/bepb", "rpc/objectpb", "internal/batch", "internal/parallel", "internal/bin", "internal/bitmap", "internal/buffer", "internal/egress", "internal/retry", "internal/pace", "internal/fsutil", "internal/fulltext", "internal/version", "internal/profiles", "internal/health", "internal/kube", "internal/launch", "internal/machine", "internal/metric", "internal/origin", "internal/probe", "internal/pulse", "internal/route", "internal/share", "internal/signer", "internal/spell", "internal/spreadsheet", "internal/tcp", "internal/trust", "internal/turns", "helm"},
+	0: {"doriserr", "value", "conf", "rpc/metapb", "rpc/fepb", "rpc/bepb", "rpc/objectpb", "internal/batch", "internal/parallel", "internal/bin", "internal/bitmap", "internal/buffer", "internal/egress", "internal/retry", "internal/pace", "internal/fsutil", "internal/fulltext", "internal/version", "internal/profiles", "internal/health", "internal/kube", "internal/latest", "internal/launch", "internal/machine", "internal/metric", "internal/origin", "internal/probe", "internal/pulse", "internal/route", "internal/share", "internal/signer", "internal/spell", "internal/spreadsheet", "internal/tcp", "internal/trust", "internal/turns", "helm"},
 	1: {"meta", "block", "rpc/peer", "rpc/schema", "rpc/outside", "internal/gossip", "internal/httpport", "internal/filestore", "internal/filesum", "internal/logmark"},
 	2: {"internal/orphan", "internal/iceberg", "internal/s3serve", "internal/autoid", "internal/forward", "query/duck", "sql", "raftfsm", "groupcommit/wal", "fe/reports", "router"},
 	3: {"internal/audit", "load", "groupcommit", "storage", "txnmgr", "fe/tabletsched", "query"},
@@ -16,7 +16,7 @@ var tiers = [][]string{
 }
 
 // basics import nothing of this module, so the other packages of tier 0 may use them too.
-var basics = []string{"internal/bin", "internal/bitmap", "internal/origin", "internal/retry", "internal/spell", "internal/tcp"}
+var basics = []string{"internal/bin", "internal/bitmap", "internal/latest", "internal/origin", "internal/retry", "internal/spell", "internal/tcp"}
 
 // door is a third-party module that one package alone may import.
 type door struct {

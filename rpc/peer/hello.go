@@ -239,7 +239,7 @@ func (s *Self) clientHandshake(conn net.Conn, to service) (*welcome, error) {
 		return failed(err)
 	}
 	token := s.keys.Tokens.All()[0]
-	b, said, err := framed(magic, &hello{Version: helloVersion, Service: to.name, Target: to.UUID, Identity: s.Identity(), Zone: s.zone(), Nonce: nonce()})
+	b, said, err := framed(magic, &hello{Version: helloVersion, Service: to.name, Target: to.UUID, Identity: s.Identity(), Zone: s.zone.Get(), Nonce: nonce()})
 	if err != nil {
 		return nil, doriserr.Wrap(doriserr.Internal, err, "cannot encode the handshake")
 	}
@@ -311,7 +311,7 @@ func (s *Self) serverHandshake(conn net.Conn, serves func(service string) bool) 
 		w = welcome{Refused: noTLS, OtherCluster: o.hello.Service == RegisterService} // so that a backend of 0.8.0 gives up
 	}
 	w.UUID, w.Nonce = self.UUID, nonce()
-	w.Compression = o.hello.compressionFor(s.zone())
+	w.Compression = o.hello.compressionFor(s.zone.Get())
 	b, said, err := framed("", &w)
 	if err != nil {
 		return nil, "", err

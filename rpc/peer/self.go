@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"dorisgo/internal/latest"
 	"dorisgo/internal/retry"
 	"dorisgo/internal/signer"
 	"dorisgo/internal/tcp"
@@ -59,9 +60,9 @@ type Self struct {
 	// Network opens connections, by default over TCP. Set it before the first one.
 	Network func(ctx context.Context, network, addr string) (net.Conn, error)
 
-	keys   Keys
-	who    atomic.Pointer[func() Identity]
-	inZone atomic.Value
+	keys Keys
+	who  atomic.Pointer[func() Identity]
+	zone latest.Value[string]
 	// secret signs where there is no token.
 	secret string
 	// outdated is set once a node has refused this one for its older epoch.
@@ -100,12 +101,7 @@ func (s *Self) Become(who func() Identity) { s.who.Store(&who) }
 func (s *Self) Identity() Identity { return (*s.who.Load())() }
 
 // SetZone makes the node compress its later connections with the nodes of other zones.
-func (s *Self) SetZone(zone string) { s.inZone.Store(zone) }
-
-func (s *Self) zone() string {
-	zone, _ := s.inZone.Load().(string)
-	return zone
-}
+func (s *Self) SetZone(zone string) { s.zone.Set(zone) }
 
 // RequireTLS refuses the nodes of older releases that dial without TLS, from now on.
 func (s *Self) RequireTLS() { s.onlyTLS.Store(true) }
