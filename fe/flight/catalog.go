@@ -26,10 +26,14 @@ const catalogName = "internal"
 // chunks is how Arrow's library takes the batches of a catalog call.
 type chunks = <-chan flight.StreamChunk
 
-// listing answers GetFlightInfo for a catalog call, whose ticket is its command.
-func listing(desc *flight.FlightDescriptor, schema *arrow.Schema) (*flight.FlightInfo, error) {
+// listing answers GetFlightInfo for a catalog call, whose ticket is its command. Arrow's library knows the schemas.
+func (v *service) listing(ctx context.Context, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
+	result, err := v.GetSchema(ctx, desc)
+	if err != nil {
+		return nil, err
+	}
 	return &flight.FlightInfo{
-		Schema: flight.SerializeSchema(schema, memory.DefaultAllocator), FlightDescriptor: desc, TotalRecords: -1, TotalBytes: -1,
+		Schema: result.Schema, FlightDescriptor: desc, TotalRecords: -1, TotalBytes: -1,
 		Endpoint: []*flight.FlightEndpoint{{Ticket: &flight.Ticket{Ticket: desc.GetCmd()}}},
 	}, nil
 }
@@ -108,19 +112,9 @@ func matches(pattern *string, name string) bool {
 	return pattern == nil || eval.LikeExactly(*pattern, name)
 }
 
-// GetFlightInfoCatalogs implements flightsql.Server.
-func (*commands) GetFlightInfoCatalogs(_ context.Context, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return listing(desc, schema_ref.Catalogs)
-}
-
 // DoGetCatalogs implements flightsql.Server.
 func (*commands) DoGetCatalogs(context.Context) (*arrow.Schema, chunks, error) {
 	return list(schema_ref.Catalogs, [][]any{{catalogName}})
-}
-
-// GetFlightInfoSchemas implements flightsql.Server.
-func (*commands) GetFlightInfoSchemas(_ context.Context, _ flightsql.GetDBSchemas, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return listing(desc, schema_ref.DBSchemas)
 }
 
 // DoGetDBSchemas implements flightsql.Server.
@@ -136,18 +130,6 @@ func (c *commands) DoGetDBSchemas(ctx context.Context, r flightsql.GetDBSchemas)
 		}
 	}
 	return list(schema_ref.DBSchemas, rows)
-}
-
-func tablesSchema(r flightsql.GetTables) *arrow.Schema {
-	if r.GetIncludeSchema() {
-		return schema_ref.TablesWithIncludedSchema
-	}
-	return schema_ref.Tables
-}
-
-// GetFlightInfoTables implements flightsql.Server.
-func (*commands) GetFlightInfoTables(_ context.Context, r flightsql.GetTables, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return listing(desc, tablesSchema(r))
 }
 
 // DoGetTables implements flightsql.Server.
@@ -177,7 +159,10 @@ func (c *commands) DoGetTables(ctx context.Context, r flightsql.GetTables) (*arr
 			rows = append(rows, row)
 		}
 	}
-	return list(tablesSchema(r), rows)
+	if r.GetIncludeSchema() {
+		return list(schema_ref.TablesWithIncludedSchema, rows)
+	}
+	return list(schema_ref.Tables, rows)
 }
 
 // wantsType also takes TABLE, which JDBC's tools ask for, for BASE TABLE.
@@ -185,19 +170,9 @@ func wantsType(wanted []string, kind string) bool {
 	return len(wanted) == 0 || slices.ContainsFunc(wanted, func(w string) bool { return strings.EqualFold(w, kind) || strings.EqualFold("BASE "+w, kind) })
 }
 
-// GetFlightInfoTableTypes implements flightsql.Server.
-func (*commands) GetFlightInfoTableTypes(_ context.Context, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return listing(desc, schema_ref.TableTypes)
-}
-
 // DoGetTableTypes implements flightsql.Server.
 func (*commands) DoGetTableTypes(context.Context) (*arrow.Schema, chunks, error) {
 	return list(schema_ref.TableTypes, [][]any{{"BASE TABLE"}, {"SYSTEM VIEW"}, {"VIEW"}})
-}
-
-// GetFlightInfoPrimaryKeys implements flightsql.Server.
-func (*commands) GetFlightInfoPrimaryKeys(_ context.Context, _ flightsql.TableRef, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return listing(desc, schema_ref.PrimaryKeys)
 }
 
 // DoGetPrimaryKeys implements flightsql.Server. The keys of UNIQUE and AGGREGATE tables identify their rows.
@@ -231,29 +206,14 @@ func primaryKey(t *meta.Table, columns []meta.Column) (names []string) {
 	return names
 }
 
-// GetFlightInfoExportedKeys implements flightsql.Server.
-func (*commands) GetFlightInfoExportedKeys(_ context.Context, _ flightsql.TableRef, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return listing(desc, schema_ref.ExportedKeys)
-}
-
 // DoGetExportedKeys implements flightsql.Server. No foreign key is enforced, so none is listed.
 func (*commands) DoGetExportedKeys(context.Context, flightsql.TableRef) (*arrow.Schema, chunks, error) {
 	return list(schema_ref.ExportedKeys, nil)
 }
 
-// GetFlightInfoImportedKeys implements flightsql.Server.
-func (*commands) GetFlightInfoImportedKeys(_ context.Context, _ flightsql.TableRef, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return listing(desc, schema_ref.ImportedKeys)
-}
-
 // DoGetImportedKeys implements flightsql.Server.
 func (*commands) DoGetImportedKeys(context.Context, flightsql.TableRef) (*arrow.Schema, chunks, error) {
 	return list(schema_ref.ImportedKeys, nil)
-}
-
-// GetFlightInfoCrossReference implements flightsql.Server.
-func (*commands) GetFlightInfoCrossReference(_ context.Context, _ flightsql.CrossTableRef, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return listing(desc, schema_ref.CrossReference)
 }
 
 // DoGetCrossReference implements flightsql.Server.

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow"
-	"github.com/apache/arrow-go/v18/arrow/flight"
 	"github.com/apache/arrow-go/v18/arrow/flight/flightsql"
 	"github.com/apache/arrow-go/v18/arrow/flight/flightsql/schema_ref"
 	pb "github.com/apache/arrow-go/v18/arrow/flight/gen/flight"
@@ -129,11 +128,6 @@ func (t xdbcType) row() []any {
 		t.name, int(t.code), t.size, quote, quote, params, int(pb.Nullable_NULLABILITY_NULLABLE), text, int(pb.Searchable_SEARCHABLE_FULL),
 		unsigned, false, t.code == pb.XdbcDataType_XDBC_BIGINT, t.name, 0, t.maxScale, int(general), subcode, radix, nil,
 	}
-}
-
-// GetFlightInfoXdbcTypeInfo implements flightsql.Server.
-func (*commands) GetFlightInfoXdbcTypeInfo(_ context.Context, _ flightsql.GetXdbcTypeInfo, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	return listing(desc, schema_ref.XdbcTypeInfo)
 }
 
 // DoGetXdbcTypeInfo implements flightsql.Server.

@@ -100,7 +100,7 @@ func New(opt Options) *Server {
 	return s
 }
 
-// service has the calls that need their streams. Arrow's library dispatches the others to commands.
+// service has the calls that need their streams, or treat several commands alike. Arrow's library dispatches the others to commands.
 type service struct {
 	flight.FlightServer
 	srv *Server
@@ -205,18 +205,12 @@ func (s *Server) Stop(ctx context.Context) {
 	// A result takes two calls, and gRPC admits no new call once it drains.
 	for slices.ContainsFunc(s.openCursors(), (*cursor).expectsReader) && retry.Sleep(ctx, 10*time.Millisecond) {
 	}
-	drained := make(chan struct{})
-	go func() {
-		defer close(drained)
-		s.grpc.GracefulStop()
-	}()
-	select {
-	case <-drained:
-	case <-ctx.Done():
-	}
+	defer context.AfterFunc(ctx, func() {
+		s.cancel()
+		s.grpc.Stop()
+	})()
+	s.grpc.GracefulStop()
 	s.cancel()
-	s.grpc.Stop()
-	<-drained
 	s.wg.Wait()
 	for _, c := range s.openCursors() {
 		c.close()

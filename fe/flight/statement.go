@@ -128,13 +128,21 @@ func (s *session) update(ctx context.Context, r request) (int64, error) {
 	return t.affected, err
 }
 
-// GetFlightInfoStatement implements flightsql.Server.
-func (*commands) GetFlightInfoStatement(ctx context.Context, q flightsql.StatementQuery, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
-	s, err := sessionOf(ctx)
-	if err != nil {
-		return nil, err
+// GetFlightInfo runs a statement, or answers a catalog call.
+func (v *service) GetFlightInfo(ctx context.Context, desc *flight.FlightDescriptor) (*flight.FlightInfo, error) {
+	command, _ := unpack(desc.GetCmd()) // Arrow's library says what is wrong with it
+	switch c := command.(type) {
+	case *pb.CommandStatementQuery:
+		s, err := sessionOf(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return s.query(ctx, request{script: c.GetQuery(), txn: c.GetTransactionId(), from: callerOf(ctx).link}, desc)
+	case *pb.CommandGetCatalogs, *pb.CommandGetDbSchemas, *pb.CommandGetTables, *pb.CommandGetTableTypes, *pb.CommandGetXdbcTypeInfo,
+		*pb.CommandGetPrimaryKeys, *pb.CommandGetExportedKeys, *pb.CommandGetImportedKeys, *pb.CommandGetCrossReference:
+		return v.listing(ctx, desc)
 	}
-	return s.query(ctx, request{script: q.GetQuery(), txn: q.GetTransactionId(), from: callerOf(ctx).link}, desc)
+	return v.FlightServer.GetFlightInfo(ctx, desc)
 }
 
 // DoGet sends a result. The tickets of catalog calls are their commands.
