@@ -22,10 +22,6 @@ type Settings interface {
 // showConfig answers GET /api/show_config[?conf_item=key]: an array of
 // [name, type, value, mutable].
 func (s *Server) showConfig(w http.ResponseWriter, r *http.Request) {
-	if s.o.Settings == nil {
-		s.notFound(w, r)
-		return
-	}
 	if !s.admit(w, r) {
 		return
 	}
@@ -43,10 +39,6 @@ func (s *Server) showConfig(w http.ResponseWriter, r *http.Request) {
 // updateConfig answers POST /api/update_config?key=value[&persist=true] with
 // one result for each key.
 func (s *Server) updateConfig(w http.ResponseWriter, r *http.Request) {
-	if s.o.Settings == nil {
-		s.notFound(w, r)
-		return
-	}
 	if !s.admit(w, r) {
 		return
 	}

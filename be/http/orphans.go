@@ -20,54 +20,46 @@ type Orphans interface {
 	Drop(ctx context.Context, partition int64) error
 }
 
-// forOrphans admits a request and answers the error of serve, if any.
-func (s *Server) forOrphans(w http.ResponseWriter, r *http.Request, serve func() error) {
-	if !s.admit(w, r) {
-		return
-	}
-	if s.o.Orphans == nil {
-		s.notFound(w, r)
-		return
-	}
-	if err := serve(); err != nil {
-		writeText(w, http.StatusConflict, err.Error())
+// forOrphans returns a handler that admits a request and answers the error of serve, if any.
+func forOrphans(serve func(Orphans, http.ResponseWriter, *http.Request) error) func(*Server, http.ResponseWriter, *http.Request) {
+	return func(s *Server, w http.ResponseWriter, r *http.Request) {
+		if !s.admit(w, r) {
+			return
+		}
+		if err := serve(s.o.Orphans, w, r); err != nil {
+			writeText(w, http.StatusConflict, err.Error())
+		}
 	}
 }
 
-func (s *Server) listOrphans(w http.ResponseWriter, r *http.Request) {
-	s.forOrphans(w, r, func() error {
-		list, err := s.o.Orphans.List()
-		if err != nil {
-			return err
-		}
-		text, err := protojson.Marshal(&fepb.Findings{Orphans: list})
-		if err == nil {
-			writeJSON(w, http.StatusOK, text)
-		}
+func listOrphans(o Orphans, w http.ResponseWriter, _ *http.Request) error {
+	list, err := o.List()
+	if err != nil {
 		return err
-	})
+	}
+	text, err := protojson.Marshal(&fepb.Findings{Orphans: list})
+	if err == nil {
+		writeJSON(w, http.StatusOK, text)
+	}
+	return err
 }
 
-func (s *Server) exportOrphan(w http.ResponseWriter, r *http.Request) {
-	s.forOrphans(w, r, func() error {
-		partition, err := strconv.ParseInt(r.PathValue("partition"), 10, 64)
-		if err != nil {
-			return err
-		}
-		tablet, err := strconv.ParseInt(r.PathValue("tablet"), 10, 64)
-		if err != nil {
-			return err
-		}
-		return s.o.Orphans.Export(r.Context(), w, partition, tablet)
-	})
+func exportOrphan(o Orphans, w http.ResponseWriter, r *http.Request) error {
+	partition, err := strconv.ParseInt(r.PathValue("partition"), 10, 64)
+	if err != nil {
+		return err
+	}
+	tablet, err := strconv.ParseInt(r.PathValue("tablet"), 10, 64)
+	if err != nil {
+		return err
+	}
+	return o.Export(r.Context(), w, partition, tablet)
 }
 
-func (s *Server) dropOrphan(w http.ResponseWriter, r *http.Request) {
-	s.forOrphans(w, r, func() error {
-		partition, err := strconv.ParseInt(r.PathValue("partition"), 10, 64)
-		if err != nil {
-			return err
-		}
-		return s.o.Orphans.Drop(r.Context(), partition)
-	})
+func dropOrphan(o Orphans, _ http.ResponseWriter, r *http.Request) error {
+	partition, err := strconv.ParseInt(r.PathValue("partition"), 10, 64)
+	if err != nil {
+		return err
+	}
+	return o.Drop(r.Context(), partition)
 }

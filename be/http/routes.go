@@ -99,15 +99,15 @@ var paths = []path{
 	{route.Doc{
 		Pattern: "GET /api/orphans",
 		Does:    "For `dorisgo orphans list`: lists the orphans, the partitions that this backend has and the metadata [forgot](troubleshooting.md#rows-that-the-metadata-forgot).",
-	}, (*Server).listOrphans},
+	}, forOrphans(listOrphans)},
 	{route.Doc{
 		Pattern: "GET /api/orphans/{partition}/{tablet}",
 		Does:    "For `dorisgo orphans export`: returns the rows of one tablet of an orphan, in an internal format.",
-	}, (*Server).exportOrphan},
+	}, forOrphans(exportOrphan)},
 	{route.Doc{
 		Pattern: "DELETE /api/orphans/{partition}",
 		Does:    "For `dorisgo orphans drop`: erases an orphan on this backend.",
-	}, (*Server).dropOrphan},
+	}, forOrphans(dropOrphan)},
 	{route.Doc{Pattern: "GET /debug/pprof/", Does: "Profiles of the process, for `go tool pprof`."}, (*Server).profiles},
 	{route.Doc{Pattern: "/"}, (*Server).notFound},
 }

@@ -11,6 +11,7 @@ import (
 	"dorisgo/conf"
 	"dorisgo/internal/route/routetest"
 	"dorisgo/meta/priv"
+	"dorisgo/rpc/fepb"
 )
 
 func (r *rig) get(method, path string, headers ...string) (int, string) {
@@ -66,6 +67,7 @@ func TestExamples(t *testing.T) {
 func TestRoutesRefuseAForeignName(t *testing.T) {
 	r := newRig(t, func(o *options) {
 		o.http.Host, o.http.Settings, o.http.Profiles = "be-1", fakeSettings{}, http.NotFoundHandler()
+		o.http.Orphans = noOrphans{}
 	})
 	r.forward = true
 	for _, route := range paths {
@@ -76,6 +78,10 @@ func TestRoutesRefuseAForeignName(t *testing.T) {
 		}
 	}
 }
+
+type noOrphans struct{ Orphans }
+
+func (noOrphans) List() ([]*fepb.OrphanPartition, error) { return nil, nil }
 
 type fakeSettings struct{}
 

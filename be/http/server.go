@@ -19,6 +19,8 @@ import (
 type Options struct {
 	Pipeline *ingest.Pipeline
 	Accounts Accounts
+	Settings Settings
+	Orphans  Orphans
 	// Host is the name that this backend advertises.
 	Host string
 	// FinishTwoPhase commits or aborts what a load with two_phase_commit left, wherever it ran.
@@ -40,8 +42,6 @@ type Options struct {
 
 	// Each of these may be nil: then its routes are Not Found.
 	ErrorLogs *errlog.Store
-	Settings  Settings
-	Orphans   Orphans
 	// Metrics are for whoever may see the paths of disks, and NamelessMetrics for the others.
 	Metrics, NamelessMetrics, Profiles http.Handler
 	S3                                 http.Handler

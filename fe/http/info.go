@@ -195,11 +195,7 @@ func (s *Server) setConfig(w http.ResponseWriter, r *http.Request) {
 			set[k] = q.Get(k)
 		}
 	}
-	persisted := ""
-	if persist && len(set) > 0 {
-		persisted = "Persist to FE success"
-	}
-	ok(w, map[string]any{"set": set, "err": errs, "persist": persisted})
+	ok(w, map[string]any{"set": set, "err": errs, "persist": ""}) // nothing is ever persisted
 }
 
 func (s *Server) showProc(w http.ResponseWriter, r *http.Request) {
