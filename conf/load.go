@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"unicode"
 )
@@ -133,10 +134,14 @@ func (k *Keys) loadFile(path, text string, env map[string]string, other *Keys) (
 			warn("key %q was already set in line %d; the last value counts", key, before)
 		}
 		seen[key] = n
-		val, missing := expand(strings.TrimSpace(val), env)
-		for _, m := range missing {
-			warn("environment variable %q is not set", m)
-		}
+		val = variable.ReplaceAllStringFunc(strings.TrimSpace(val), func(match string) string {
+			name := strings.TrimSuffix(strings.TrimPrefix(match, "${"), "}")
+			text, set := env[name]
+			if !set {
+				warn("environment variable %q is not set", name)
+			}
+			return text
+		})
 		if err := f.setFrom(fmt.Sprintf("%s:%d", path, n), val); err != nil {
 			errs = append(errs, fmt.Errorf("%s:%d: %w", path, n, err))
 		}
@@ -144,23 +149,5 @@ func (k *Keys) loadFile(path, text string, env map[string]string, other *Keys) (
 	return warnings, errs
 }
 
-// expand replaces ${NAME} by the environment's value. A dollar sign without
-// braces is itself.
-func expand(s string, env map[string]string) (out string, missing []string) {
-	var b strings.Builder
-	for {
-		before, rest, ok := strings.Cut(s, "${")
-		name, after, closed := strings.Cut(rest, "}")
-		if !ok || !closed {
-			b.WriteString(s)
-			return b.String(), missing
-		}
-		b.WriteString(before)
-		text, set := env[name]
-		if !set {
-			missing = append(missing, name)
-		}
-		b.WriteString(text)
-		s = after
-	}
-}
+// variable matches ${NAME}. A dollar sign without braces is itself.
+var variable = regexp.MustCompile(`\$\{[^}]*\}`)

@@ -22,9 +22,7 @@ func (c *FE) Validate() error {
 		ports = append(ports, "https_port")
 	}
 	v.ports(&c.Keys, ports...)
-	v.networks(&c.Priority)
-	v.frontends(&c.Frontends)
-	v.member(&c.Member)
+	v.shared(&c.Hosts, &c.Frontends, &c.Member)
 	v.notEmpty("meta_dir", &c.MetaDir)
 	if c.ForceCert.Get() && c.MySQLCert.Get() == "" {
 		v.notEmpty("ssl_force_client_auth is true, but ssl_certificate_path", &c.Cert)
@@ -43,9 +41,7 @@ func (c *FE) Validate() error {
 func (c *BE) Validate() error {
 	v := checker{role: "BE"}
 	v.ports(&c.Keys, "webserver_port", "be_port", "be_gossip_port", "arrow_flight_sql_port")
-	v.networks(&c.Priority)
-	v.frontends(&c.Frontends)
-	v.member(&c.Member)
+	v.shared(&c.Hosts, &c.Frontends, &c.Member)
 	v.distinct("storage_root_path", c.Roots.List(";"), true)
 	v.distinct("group_commit_wal_path", c.WALPath.List(";"), false)
 	for _, dir := range c.WALPath.List(";") {
@@ -56,8 +52,9 @@ func (c *BE) Validate() error {
 	if dir := c.UserFiles.Get(); dir != "" && !filepath.IsAbs(dir) {
 		v.add("user_files_secure_path has to be an absolute path, not %q", dir)
 	}
-	v.ordered("group_commit_replay_wal_retry_interval_seconds", &c.ReplayPause,
-		"group_commit_replay_wal_retry_interval_max_seconds", &c.ReplayPauseMax)
+	if first, longest := c.ReplayPause.Get(), c.ReplayPauseMax.Get(); first > longest {
+		v.add("group_commit_replay_wal_retry_interval_seconds (%d) is larger than group_commit_replay_wal_retry_interval_max_seconds (%d)", first, longest)
+	}
 	return v.err()
 }
 
@@ -85,19 +82,25 @@ func (v *checker) ports(k *Keys, keys ...string) {
 	}
 }
 
-func (v *checker) networks(t *Text) {
-	for _, n := range t.List(";") {
+// shared checks the keys that both roles have.
+func (v *checker) shared(h *Hosts, frontends *Text, c *Member) {
+	for _, n := range h.Priority.List(";") {
 		if _, err := netip.ParsePrefix(n); err != nil {
 			v.add("priority_networks: %q is not a network in CIDR notation", n)
 		}
 	}
-}
-
-func (v *checker) frontends(t *Text) {
-	for _, a := range t.List(",") {
+	for _, a := range frontends.List(",") {
 		if host, port, err := net.SplitHostPort(a); err != nil || host == "" || port == "" {
 			v.add("frontends: %q is not of the form host:rpc_port", a)
 		}
+	}
+	v.name("zone", &c.Zone)
+	v.name("machine", &c.Machine)
+	if c.PeerCA.Get() != "" {
+		v.notEmpty("peer_tls_ca is set, but peer_tls_cert", &c.PeerCert)
+	}
+	if _, err := origin.NewRules(c.Passwordless.List(","), c.PlainHTTP.List(",")); err != nil {
+		v.add("%s", err)
 	}
 }
 
@@ -116,12 +119,6 @@ func (v *checker) notEmpty(key string, t *Text) {
 	}
 }
 
-func (v *checker) ordered(lowKey string, low *Int, highKey string, high *Int) {
-	if low.Get() > high.Get() {
-		v.add("%s (%d) is larger than %s (%d)", lowKey, low.Get(), highKey, high.Get())
-	}
-}
-
 // distinct checks a list of directories.
 func (v *checker) distinct(key string, dirs []string, needed bool) {
 	if needed && len(dirs) == 0 {
@@ -133,16 +130,5 @@ func (v *checker) distinct(key string, dirs []string, needed bool) {
 			v.add("%s has %q twice", key, d)
 		}
 		seen[d] = true
-	}
-}
-
-func (v *checker) member(c *Member) {
-	v.name("zone", &c.Zone)
-	v.name("machine", &c.Machine)
-	if c.PeerCA.Get() != "" {
-		v.notEmpty("peer_tls_ca is set, but peer_tls_cert", &c.PeerCert)
-	}
-	if _, err := origin.NewRules(c.Passwordless.List(","), c.PlainHTTP.List(",")); err != nil {
-		v.add("%s", err)
 	}
 }

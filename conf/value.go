@@ -133,10 +133,7 @@ type Size struct{ Text }
 
 // Bytes is the value; total is what a percentage is of.
 func (s *Size) Bytes(total int64) int64 {
-	n, percent, err := parseSize(s.Get())
-	if err != nil {
-		return 0 // was checked when it was set
-	}
+	n, percent, _ := parseSize(s.Get()) // it was checked when it was set
 	if percent {
 		return int64(n / 100 * float64(total))
 	}
