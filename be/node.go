@@ -580,13 +580,8 @@ func (n *Node) serveHTTP() {
 	n.acceptHTTP(&httpport.Port{Listener: n.cfg.HTTP, TLS: n.cfg.TLS, OnlyTLS: n.cfg.HTTPS})
 }
 
-func (n *Node) acceptHTTP(l *httpport.Port) {
-	n.run("HTTP", func() error {
-		if err := n.http.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-			return err
-		}
-		return nil
-	})
+func (n *Node) acceptHTTP(p *httpport.Port) {
+	n.run("HTTP", func() error { return p.Serve(n.http) })
 }
 
 // run owns a goroutine whose failure ends the node.

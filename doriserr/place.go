@@ -56,19 +56,12 @@ func (p Place) detail() *structpb.Struct {
 // placeIn finds a place among the details of a status.
 func placeIn(details []any) (p Place, ok bool) {
 	for _, d := range details {
-		s, is := d.(*structpb.Struct)
-		if !is {
-			continue
+		s, _ := d.(*structpb.Struct)
+		backend, errBackend := strconv.ParseInt(s.GetFields()[placeBackend].GetStringValue(), 10, 64)
+		tablet, errTablet := strconv.ParseInt(s.GetFields()[placeTablet].GetStringValue(), 10, 64)
+		if errBackend == nil && errTablet == nil {
+			return Place{backend, tablet}, true
 		}
-		backend, err := strconv.ParseInt(s.Fields[placeBackend].GetStringValue(), 10, 64)
-		if err != nil {
-			continue
-		}
-		tablet, err := strconv.ParseInt(s.Fields[placeTablet].GetStringValue(), 10, 64)
-		if err != nil {
-			continue
-		}
-		return Place{backend, tablet}, true
 	}
 	return Place{}, false
 }

@@ -14,6 +14,7 @@ import (
 	"dorisgo/internal/retry"
 	"dorisgo/meta"
 	"dorisgo/meta/priv"
+	"dorisgo/rpc/bepb"
 	"dorisgo/rpc/fepb"
 	"dorisgo/rpc/peer"
 	"dorisgo/sql/translate"
@@ -77,12 +78,12 @@ func (n *Node) approachFloor(ctx context.Context, members *member.Members) error
 	return nil
 }
 
-// runningBackends names the backends that answer. Below the floor, only those of earlier releases do.
+// runningBackends names the backends that answer, whatever the metadata says of them. Below the floor, only those of earlier releases do.
 func (n *Node) runningBackends(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, floorProbe)
 	defer cancel()
 	names := parallel.Map(meta.Read(n.Raft, (*meta.State).Backends), func(b *meta.Backend) string {
-		if !n.Backends.Answers(ctx, b) {
+		if _, err := n.Backends.Dial(b).Status(ctx, &bepb.StatusRequest{Ping: true}); err != nil {
 			return ""
 		}
 		return "backend " + cluster.HostPort(b.Host, b.HeartbeatPort)

@@ -531,15 +531,10 @@ func (n *Node) serveHTTP() {
 	n.http = httpport.NewServer(n.ctx, n.front, nil, n.log)
 	n.http.ReadTimeout = time.Minute
 	for what, l := range map[string]net.Listener{"HTTP": n.cfg.HTTP, "HTTPS": n.cfg.HTTPS} {
-		if l == nil {
-			continue
+		if l != nil {
+			port := &httpport.Port{Listener: l, TLS: n.cfg.TLS, OnlyTLS: l == n.cfg.HTTPS}
+			n.run(what, func() error { return port.Serve(n.http) })
 		}
-		n.run(what, func() error {
-			if err := n.http.Serve(&httpport.Port{Listener: l, TLS: n.cfg.TLS, OnlyTLS: l == n.cfg.HTTPS}); !errors.Is(err, http.ErrServerClosed) {
-				return err
-			}
-			return nil
-		})
 	}
 }
 

@@ -93,12 +93,6 @@ func call[Q, R any](ctx context.Context, b *Backends, be *meta.Backend, method f
 	return reply, err
 }
 
-// Answers reports whether a BE serves calls, whatever the metadata says of it.
-func (b *Backends) Answers(ctx context.Context, be *meta.Backend) bool {
-	_, err := b.Dial(be).Status(ctx, &bepb.StatusRequest{Ping: true})
-	return err == nil
-}
-
 // Load gives a load to a BE and waits for its answer. NotAdmitted means that the BE
 // never got it.
 func (b *Backends) Load(ctx context.Context, be *meta.Backend, item *bepb.LoadItem) (*bepb.LoadReply, error) {

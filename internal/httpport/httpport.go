@@ -5,6 +5,7 @@ package httpport
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"log/slog"
 	"net"
 	"net/http"
@@ -38,6 +39,14 @@ func (p *Port) Accept() (net.Conn, error) {
 		client = origin.Relayed(c.RemoteAddr().String())
 	}
 	return &conn{Conn: c, port: p, client: client, begun: p.Relayed}, nil
+}
+
+// Serve has a server of NewServer serve the port. That the server was closed is no error.
+func (p *Port) Serve(s *http.Server) error {
+	if err := s.Serve(p); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
 }
 
 type connKey struct{}

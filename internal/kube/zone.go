@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"dorisgo/internal/retry"
 )
 
 // zoneTime bounds the search for a zone. A new pod appears in its Service within seconds.
@@ -27,10 +29,8 @@ func (p Pod) Zone(ctx context.Context, service, node string) (string, error) {
 		if err == nil || errors.Is(err, ErrRefused) || errors.Is(err, fs.ErrNotExist) {
 			return zone, err
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, zonePause) {
 			return "", err
-		case <-time.After(zonePause):
 		}
 	}
 }

@@ -78,7 +78,7 @@ func newCalls(open func(ctx context.Context) (*Messages, error)) *Calls {
 func (c *Calls) Call(ctx context.Context, request, reply proto.Message) error {
 	m, err := c.connect(ctx)
 	if err != nil {
-		return &notSentError{err}
+		return err
 	}
 	if c.pipe != nil { // the connection has proved who is there
 		if made, err := c.pipe.direct.Load().call(ctx, c.service, request, reply); made {
@@ -134,10 +134,8 @@ func (e *notSentError) Unwrap() error { return e.error }
 
 // Open opens the connection unless it is there. Its errors are those of Call.
 func (c *Calls) Open(ctx context.Context) error {
-	if _, err := c.connect(ctx); err != nil {
-		return &notSentError{err}
-	}
-	return nil
+	_, err := c.connect(ctx)
+	return err
 }
 
 const (
@@ -159,7 +157,7 @@ func (c *Calls) CallIfReached(ctx context.Context, request, reply proto.Message,
 	m, err := c.connect(reaching)
 	reached()
 	if err != nil {
-		return &notSentError{err}
+		return err
 	}
 	queueing, sent := context.WithTimeout(ctx, queueTime)
 	id, answer, err := c.send(queueing, m, request, reply)
@@ -252,20 +250,20 @@ func (c *Calls) forget(id uint64) bool {
 	return waits
 }
 
-// connect returns the connection, opened by the first caller for all who wait.
+// connect returns the connection, opened by the first caller for all who wait. NotSent recognises its errors.
 func (c *Calls) connect(ctx context.Context) (*Messages, error) {
 	for {
 		c.mu.Lock()
 		switch {
 		case c.ctx.Err() != nil:
 			c.mu.Unlock()
-			return nil, doriserr.New(doriserr.Stopping, "the connection to the backend is closed")
+			return nil, &notSentError{doriserr.New(doriserr.Stopping, "the connection to the backend is closed")}
 		case c.conn != nil:
 			defer c.mu.Unlock()
 			return c.conn, nil
 		case c.opening == nil && time.Now().Before(c.redial):
 			defer c.mu.Unlock()
-			return nil, c.refused
+			return nil, &notSentError{c.refused}
 		}
 		opening := c.opening
 		if opening == nil {
@@ -277,7 +275,7 @@ func (c *Calls) connect(ctx context.Context) (*Messages, error) {
 		select {
 		case <-opening:
 		case <-ctx.Done():
-			return nil, ctx.Err()
+			return nil, &notSentError{ctx.Err()}
 		}
 	}
 }
