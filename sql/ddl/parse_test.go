@@ -214,9 +214,6 @@ func TestShowForms(t *testing.T) {
 	}
 	for _, f := range showForms {
 		sql := "SHOW " + strings.Join(f.words, " ") + object[f.object]
-		if f.words[0] == "COUNT" {
-			sql = "SHOW COUNT(*) " + countWord(f.kind)
-		}
 		s, err := Parse(sql)
 		if err != nil {
 			t.Errorf("%s: %v", sql, err)

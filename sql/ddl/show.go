@@ -1,10 +1,6 @@
 package ddl
 
-import (
-	"strings"
-
-	"dorisgo/sql/token"
-)
+import "dorisgo/sql/token"
 
 // Show is any SHOW statement. Kind says which; the other fields are set as far
 // as the form has them.
@@ -53,7 +49,7 @@ type Order struct {
 
 // show reads what follows SHOW.
 func (p *parser) show() Statement {
-	s := &Show{Limit: -1, Scope: SessionScope}
+	s := &Show{}
 	start := p.Pos
 	for _, f := range showForms {
 		p.Pos = start
@@ -70,13 +66,19 @@ func (p *parser) show() Statement {
 
 // acceptForm reads the words of a form, with FULL and a scope where they fit.
 func (p *parser) acceptForm(f showForm, s *Show) bool {
-	s.Kind = f.kind
-	s.Full, s.Scope = f.full && p.Accept("FULL"), SessionScope
-	if f.scope && p.AcceptOne("GLOBAL", "SESSION", "LOCAL") == "GLOBAL" {
-		s.Scope = GlobalScope
+	*s = Show{Kind: f.kind, Scope: SessionScope, Limit: -1}
+	switch f.kind {
+	case ShowTables, ShowViews, ShowColumns, ShowProcesslist, ShowTriggers:
+		s.Full = p.Accept("FULL")
+	case ShowVariables, ShowStatus:
+		if p.AcceptOne("GLOBAL", "SESSION", "LOCAL") == "GLOBAL" {
+			s.Scope = GlobalScope
+		}
 	}
-	if !p.Accept(f.words...) {
-		return false
+	for _, w := range f.words {
+		if t := p.Next(); !token.EqualFold(p.Text(t), w) {
+			return false
+		}
 	}
 	switch f.kind {
 	case ShowCreateView:
@@ -85,13 +87,9 @@ func (p *parser) acceptForm(f showForm, s *Show) bool {
 		s.Temporary = f.words[0] == "TEMPORARY"
 	case ShowRoutineLoad, ShowCreateRoutine:
 		s.All = f.words[0] == "ALL"
-	case ShowWarningCount, ShowErrorCount:
-		return p.AcceptSign('(') && p.AcceptSign('*') && p.AcceptSign(')') && p.Accept(countWord(f.kind))
 	}
 	return true
 }
-
-func countWord(k ShowKind) string { return strings.TrimPrefix(string(k), "COUNT(*) ") }
 
 // showObject reads what the form is about.
 func (p *parser) showObject(o showObject, s *Show) {
@@ -142,6 +140,10 @@ func (p *parser) showObject(o showObject, s *Show) {
 			s.DB, s.Name = job.DB, job.Table
 		} else {
 			p.showObject(onDatabase, s)
+		}
+	case forPolicy:
+		if p.Accept("FOR") {
+			s.Name = p.Name()
 		}
 	case forUser:
 		if p.Accept("FOR") {
