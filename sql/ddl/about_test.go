@@ -32,11 +32,9 @@ func TestEveryStatementHasARule(t *testing.T) {
 						})
 					}
 				}
-			case *ast.CaseClause:
-				for _, e := range n.List {
-					if p, ok := e.(*ast.StarExpr); ok && file == "about.go" {
-						named[p.X.(*ast.Ident).Name] = true
-					}
+			case *ast.FuncDecl:
+				if n.Name.Name == "about" {
+					named[n.Recv.List[0].Type.(*ast.StarExpr).X.(*ast.Ident).Name] = true
 				}
 			case *ast.ReturnStmt:
 				if file == "about.go" && len(n.Results) > 0 {

@@ -3,7 +3,7 @@ package ddl
 import "dorisgo/meta"
 
 // Statement is one of the pointer types of this package that Parse returns.
-type Statement any
+type Statement interface{ about() (string, TableName) }
 
 // Property is a "key" = "value" pair. It is an alias, so that other packages
 // may make the same type without importing this one.
