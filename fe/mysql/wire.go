@@ -3,6 +3,7 @@ package mysql
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 	"slices"
 )
 
@@ -41,60 +42,37 @@ func (c *cursor) bytes(n int) []byte {
 	return p
 }
 
-func (c *cursor) uint8() byte {
-	if p := c.bytes(1); p != nil {
-		return p[0]
-	}
-	return 0
-}
-
-func (c *cursor) uint16() uint16 {
-	if p := c.bytes(2); p != nil {
-		return binary.LittleEndian.Uint16(p)
-	}
-	return 0
-}
-
-func (c *cursor) uint32() uint32 {
-	if p := c.bytes(4); p != nil {
-		return binary.LittleEndian.Uint32(p)
-	}
-	return 0
-}
-
-// lenInt takes a length-encoded integer. 0xfb (NULL) and 0xff are bad here.
-func (c *cursor) lenInt() uint64 {
-	first := c.uint8()
-	var p []byte
-	switch first {
-	case 0xfb, 0xff:
-		c.bad = true
-		return 0
-	case 0xfc:
-		p = c.bytes(2)
-	case 0xfd:
-		p = c.bytes(3)
-	case 0xfe:
-		p = c.bytes(8)
-	default:
-		return uint64(first)
-	}
-	var n uint64
-	for i, x := range p {
+// number takes a little-endian integer of so many bytes.
+func (c *cursor) number(size int) (n uint64) {
+	for i, x := range c.bytes(size) {
 		n |= uint64(x) << (8 * i)
 	}
 	return n
 }
 
-// lenBytes takes a length-encoded string.
-func (c *cursor) lenBytes() []byte {
-	n := c.lenInt()
-	if n > uint64(len(c.b)) {
-		c.bad, c.b = true, nil
-		return nil
+func (c *cursor) uint8() byte    { return byte(c.number(1)) }
+func (c *cursor) uint16() uint16 { return uint16(c.number(2)) }
+func (c *cursor) uint32() uint32 { return uint32(c.number(4)) }
+
+// lenInt takes a length-encoded integer. 0xfb (NULL) and 0xff are bad here.
+func (c *cursor) lenInt() uint64 {
+	first := c.number(1)
+	switch first {
+	case 0xfb, 0xff:
+		c.bad = true
+		return 0
+	case 0xfc:
+		return c.number(2)
+	case 0xfd:
+		return c.number(3)
+	case 0xfe:
+		return c.number(8)
 	}
-	return c.bytes(int(n))
+	return first
 }
+
+// lenBytes takes a length-encoded string.
+func (c *cursor) lenBytes() []byte { return c.bytes(int(min(c.lenInt(), math.MaxInt))) }
 
 // zstring takes a string that a zero byte ends.
 func (c *cursor) zstring() string {
