@@ -80,19 +80,6 @@ func (s *Server) Open(ctx context.Context, who Login) (*Local, error) {
 	return l, nil
 }
 
-// adopt registers a connection that the caller runs, unless the server stops.
-func (s *Server) adopt(c *conn) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.stopping {
-		return false
-	}
-	c.id = s.newID()
-	s.conns[c.id] = c
-	s.wg.Add(1)
-	return true
-}
-
 func (l *Local) logIn(ctx context.Context, who Login) (err error) {
 	c, s := l.c, l.c.server
 	defer doriserr.Catch(s.opt.Logger, &err)
@@ -261,5 +248,4 @@ func (l *Local) Close() {
 	l.stop()
 	l.c.w.budget.Give(l.held)
 	l.c.server.remove(l.c)
-	l.c.server.wg.Done()
 }

@@ -81,7 +81,7 @@ type Server struct {
 	conns     map[uint32]*conn
 	places    places // of conns
 	placesOf  map[string]places
-	listeners map[net.Listener]struct{}
+	listeners []net.Listener
 	stopping  bool
 	// refused counts the connections that were refused since toldRefused, when the log
 	// last told of them.
@@ -105,7 +105,7 @@ func New(h Handler, opt Options) *Server {
 	opt.WriteTimeout = cmp.Or(opt.WriteTimeout, time.Minute)
 	s := &Server{
 		opt: opt, handler: h, started: time.Now(),
-		conns: make(map[uint32]*conn), placesOf: make(map[string]places), listeners: make(map[net.Listener]struct{}),
+		conns: make(map[uint32]*conn), placesOf: make(map[string]places),
 		nobody: Credential{Native: make([]byte, 20), SHA2: make([]byte, 32)},
 	}
 	_, _ = rand.Read(s.nobody.Native)
@@ -128,37 +128,26 @@ func (c *conn) serverCaps() uint32 {
 func (s *Server) Serve(l net.Listener) error {
 	defer l.Close()
 	s.mu.Lock()
-	if s.stopping {
-		s.mu.Unlock()
-		return nil
-	}
-	s.listeners[l] = struct{}{}
+	s.listeners = append(s.listeners, l)
 	s.mu.Unlock()
-	defer func() {
-		s.mu.Lock()
-		delete(s.listeners, l)
-		s.mu.Unlock()
-	}()
 	backoff := retry.Backoff{Min: 5 * time.Millisecond, Max: time.Second}
-	for {
+	for !s.isStopping() {
 		nc, err := l.Accept()
 		switch {
 		case err == nil:
 			backoff.Reset()
 			s.add(nc)
-		case s.ctx.Err() != nil || s.isStopping():
-			return nil
+		case s.isStopping():
 		case errors.Is(err, net.ErrClosed):
 			return err
 		default:
 			// Out of descriptors, most likely: those in use will end.
 			pause := backoff.Next()
 			s.opt.Logger.Warn("cannot accept a MySQL connection", "err", err, "pause", pause)
-			if !retry.Sleep(s.ctx, pause) {
-				return nil
-			}
+			retry.Sleep(s.ctx, pause)
 		}
 	}
+	return nil
 }
 
 func (s *Server) isStopping() bool {
@@ -200,16 +189,24 @@ func (s *Server) add(nc net.Conn) {
 	for !s.makeRoomToLogIn() && retry.Sleep(s.ctx, pendingPoll) {
 	}
 	c := s.newConn(nc)
+	if adopted := s.adopt(c); !adopted {
+		c.close()
+		return
+	}
+	go s.serve(c)
+}
+
+// adopt gives a connection its id, and has Stop wait until it is removed. It reports false if the server stops.
+func (s *Server) adopt(c *conn) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.stopping {
-		c.cancel()
-		_ = nc.Close()
-		return
+		return false
 	}
 	c.id = s.newID()
 	s.conns[c.id] = c
-	s.wg.Go(func() { s.serve(c) })
+	s.wg.Add(1)
+	return true
 }
 
 const (
@@ -296,6 +293,7 @@ func (s *Server) logRefused(c *conn, err error) {
 }
 
 func (s *Server) remove(c *conn) {
+	defer s.wg.Done()
 	c.closeStatements()
 	if c.session != nil {
 		c.session.Close()
@@ -374,7 +372,7 @@ const forceWait = 5 * time.Second
 func (s *Server) Stop(ctx context.Context) error {
 	s.mu.Lock()
 	s.stopping = true
-	for l := range s.listeners {
+	for _, l := range s.listeners {
 		_ = l.Close()
 	}
 	for _, c := range s.conns {
