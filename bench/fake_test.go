@@ -145,7 +145,6 @@ type fakeStatement struct {
 
 func (s *fakeStatement) Params() int              { return s.params }
 func (s *fakeStatement) Columns() []result.Column { return nil }
-func (s *fakeStatement) Close()                   {}
 func (s *fakeStatement) Execute(_ context.Context, _ *mysql.ExecuteArgs, w *mysql.ResultWriter) error {
 	has := func(part string) bool { return part != "" && strings.Contains(s.sql, part) }
 	found := 1

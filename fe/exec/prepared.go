@@ -122,9 +122,6 @@ func (p *preparedInsert) Execute(ctx context.Context, args *mysql.ExecuteArgs, t
 // ChecksValues implements mysql.CheckingStatement: no row is stored before all were decoded.
 func (p *preparedInsert) ChecksValues() {}
 
-// Close implements mysql.Statement.
-func (p *preparedInsert) Close() {}
-
 // preparedText runs any other prepared statement. It writes the parameters into the text, except for a read of one key.
 type preparedText struct {
 	session *Session
@@ -171,9 +168,6 @@ func (p *preparedText) Execute(ctx context.Context, args *mysql.ExecuteArgs, w *
 func (p *preparedText) Text(args *mysql.ExecuteArgs) ([]byte, error) {
 	return args.Substitute(make([]byte, 0, len(p.sql)+2*len(args.Values)), p.sql, p.session.vars.NoBackslashEscapes())
 }
-
-// Close implements mysql.Statement.
-func (p *preparedText) Close() {}
 
 // keyedRead keeps the plan that last answered a prepared SELECT by key.
 type keyedRead struct {

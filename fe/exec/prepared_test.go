@@ -66,7 +66,6 @@ func TestColumnsWithoutAResult(t *testing.T) {
 		if got := describeColumns(st.Columns()); got != tt.want {
 			t.Errorf("%s: %s, want %s", tt.sql, got, tt.want)
 		}
-		st.Close()
 	}
 	cols, err := root.FieldList(t.Context(), "t")
 	if got := describeColumns(cols); err != nil || got != "db.t.k int not null, db.t.d decimal(9,2)" {

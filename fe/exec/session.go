@@ -57,7 +57,7 @@ func (s *Server) Connect(_ context.Context, info *mysql.ConnInfo) (mysql.Session
 	points := &pointReader{caller: cl, translator: tl, reader: rd, txns: tx}
 	se.translator, se.evaluator, se.txns, se.views = tl, ev, tx, &viewEditor{caller: cl, translator: tl, memory: share{budget: info.Budget}}
 	se.selects = &selector{caller: cl, translator: tl, reader: rd, evaluator: ev, txns: tx, points: points}
-	se.updates = &updater{caller: cl, translator: tl, reader: rd, loader: ld, txns: tx, countsMatched: info.FoundRows()}
+	se.updates = &updater{caller: cl, translator: tl, reader: rd, loader: ld, txns: tx, countsMatched: info.FoundRows}
 	se.inserts = &inserter{caller: cl, translator: tl, reader: rd, loader: ld, txns: tx, updates: se.updates, evaluator: ev, addr: info.RemoteAddr}
 	se.trimsStatements = info.Attrs["program_name"] == "mysql" || info.Attrs["program_name"] == "mariadb"
 	se.inserts.decoder.Dump = cl.vars.LoadsDump

@@ -54,8 +54,8 @@ type ConnInfo struct {
 	RemoteAddr net.Addr
 	// Attrs are the client's connection attributes (program_name, ...).
 	Attrs map[string]string
-	// Capabilities are the flags that both sides have.
-	Capabilities uint32
+	// FoundRows says that the client counts the rows that an UPDATE matches as affected, and not those that it changes.
+	FoundRows bool
 	// Charset is the collation id that the client sent in its handshake.
 	Charset uint8
 	// Budget is what the session takes its transactions' memory from.
@@ -63,8 +63,8 @@ type ConnInfo struct {
 }
 
 // Session executes the commands of one connection. Its methods are called by one
-// goroutine at a time. Status, DB, MaxAllowedPacket, WaitTimeout, Close and
-// Statement.Close never wait. The ctx of a command ends with KILL, with the connection and with a Stop that may
+// goroutine at a time. Status, DB, MaxAllowedPacket, WaitTimeout and Close
+// never wait. The ctx of a command ends with KILL, with the connection and with a Stop that may
 // not wait longer.
 //
 // Errors go to the client through doriserr; after an error the connection
@@ -120,7 +120,6 @@ type Statement interface {
 	Columns() []result.Column
 	// Execute runs the statement. args is valid until the return only.
 	Execute(ctx context.Context, args *ExecuteArgs, w *ResultWriter) error
-	Close()
 }
 
 // CheckingStatement is a Statement whose ExecuteArgs come unchecked, since it walks over all

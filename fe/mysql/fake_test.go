@@ -146,12 +146,10 @@ type fakeStatement struct {
 	sql     string
 	params  int
 	cols    []result.Column
-	closed  bool
 }
 
 func (st *fakeStatement) Params() int              { return st.params }
 func (st *fakeStatement) Columns() []result.Column { return st.cols }
-func (st *fakeStatement) Close()                   { st.closed = true }
 
 func (st *fakeStatement) Execute(ctx context.Context, args *ExecuteArgs, w *ResultWriter) error {
 	sql, err := args.Substitute(nil, []byte(st.sql), false)

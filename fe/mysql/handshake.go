@@ -116,7 +116,7 @@ func (c *conn) connect(ctx context.Context, user string) (err error) {
 	c.w.budget, c.w.held = c.server.BudgetOf(user), 0
 	c.session, err = c.server.handler.Connect(ctx, &ConnInfo{
 		ID: c.id, RemoteAddr: c.w.conn.RemoteAddr(), Attrs: c.attrs,
-		Capabilities: c.caps, Charset: c.charset, Budget: c.w.budget,
+		FoundRows: c.has(proto.CLIENT_FOUND_ROWS), Charset: c.charset, Budget: c.w.budget,
 	})
 	return err
 }
@@ -242,7 +242,3 @@ func (r *login) tail(cur *cursor) {
 	}
 	cur.bad = cur.bad || all.bad
 }
-
-// FoundRows reports whether the client counts the rows that an UPDATE matches as affected,
-// and not those that it changes.
-func (c *ConnInfo) FoundRows() bool { return c.Capabilities&proto.CLIENT_FOUND_ROWS != 0 }

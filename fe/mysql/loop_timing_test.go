@@ -41,7 +41,6 @@ type noopStatement struct{ params int }
 
 func (s noopStatement) Params() int            { return s.params }
 func (noopStatement) Columns() []result.Column { return nil }
-func (noopStatement) Close()                   {}
 func (noopStatement) Execute(_ context.Context, _ *ExecuteArgs, w *ResultWriter) error {
 	return w.OK(result.OK{Affected: 1, Info: noopInfo})
 }

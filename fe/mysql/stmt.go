@@ -86,7 +86,6 @@ func (c *conn) commandPrepare(ctx context.Context, sql []byte) error {
 		err = c.w.budget.Take(ofColumns)
 	}
 	if err != nil {
-		st.Close()
 		c.w.budget.Give(size)
 		return c.writeError(err)
 	}
@@ -318,7 +317,6 @@ func (c *conn) closeStatement(id uint32) {
 	delete(c.stmts, id)
 	p.clearLong(c)
 	p.closeCursor(c)
-	p.Close()
 	c.w.budget.Give(p.size)
 	c.server.stmts.Add(-1)
 	c.w.budget.stmts.Add(-1)
