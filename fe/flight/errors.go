@@ -10,24 +10,26 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/fe/mysql"
-	vars "dorisgo/fe/session"
 	"dorisgo/rpc/outside"
 )
 
-// protocolCodes are for the errors of package mysql, which have a number and no kind.
+// protocolCodes are for the errors of the protocol and of SET, which have a number and no kind.
 var protocolCodes = map[uint16]codes.Code{
 	1040: codes.ResourceExhausted, // too many connections
 	1041: codes.ResourceExhausted, // out of memory for statements
 	1065: codes.InvalidArgument,   // an empty query
+	1115: codes.InvalidArgument,   // an unknown character set
 	1148: codes.Unimplemented,     // LOAD DATA LOCAL
 	1203: codes.ResourceExhausted, // too many connections of the user
+	1228: codes.InvalidArgument,   // SET GLOBAL of a session's variable
+	1229: codes.InvalidArgument,   // SET of a global variable
+	1232: codes.InvalidArgument,   // a value of the wrong type
+	1238: codes.InvalidArgument,   // a read-only variable
+	1298: codes.InvalidArgument,   // an unknown time zone
 	3159: codes.Unauthenticated,   // require_secure_transport
 }
 
 func codeOf(err error) codes.Code {
-	if _, ofSet := errors.AsType[*vars.Error](err); ofSet {
-		return codes.InvalidArgument
-	}
 	number, _, _ := mysql.ErrorText(err)
 	if code, ok := protocolCodes[number]; ok {
 		return code

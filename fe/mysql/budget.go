@@ -1,9 +1,10 @@
 package mysql
 
 import (
-	"fmt"
 	"math"
 	"sync/atomic"
+
+	"dorisgo/fe/result"
 )
 
 // Budget bounds the memory of the statements of all connections together:
@@ -52,8 +53,8 @@ func (b *Budget) Take(n int) error {
 		return nil
 	}
 	b.Give(n)
-	return &protocolError{1041, "HY000", fmt.Sprintf(
-		"Out of memory for statements: those of all connections may take %d bytes (mysql_statement_mem_limit). Try again later, or send smaller ones", limit)}
+	return result.Errorf(1041, "HY000",
+		"Out of memory for statements: those of all connections may take %d bytes (mysql_statement_mem_limit). Try again later, or send smaller ones", limit)
 }
 
 // Give returns what Take reserved.

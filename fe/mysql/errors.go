@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/result"
 )
 
 // prefix is what Doris puts before the text of an error that the user caused
@@ -55,18 +56,6 @@ func ErrorText(err error) (code uint16, state, text string) {
 	return code, state, text
 }
 
-// protocolError is an error of the protocol itself, whose code no other
-// package needs.
-type protocolError struct {
-	code  uint16
-	state string
-	text  string
-}
-
-func (e *protocolError) Error() string { return e.text }
-
-func (e *protocolError) MySQLError() (code uint16, state string) { return e.code, e.state }
-
 // The error codes for too many connections: on the frontend, and beyond the user's max_user_connections.
 const (
 	CodeConnections     = 1040
@@ -74,11 +63,11 @@ const (
 )
 
 var (
-	errTooManyConnections = &protocolError{CodeConnections, "08004", "Too many connections: close some, or have an administrator raise qe_max_connection"}
-	errHandshake          = &protocolError{1043, "08S01", "Bad handshake"}
-	errNoCursor           = &protocolError{1421, "HY000", "The statement has no open cursor"}
-	errEmptyQuery         = &protocolError{1065, "42000", "Query was empty"}
-	errOldClient          = &protocolError{1251, "08004", "Client does not support authentication protocol requested by server; consider upgrading MySQL client"}
-	errNoTLS              = &protocolError{1043, "08S01", "TLS is not enabled on this server"}
-	errOnlyTLS            = &protocolError{3159, "HY000", "Connections using insecure transport are prohibited while require_secure_transport=ON."}
+	errTooManyConnections = result.Errorf(CodeConnections, "08004", "Too many connections: close some, or have an administrator raise qe_max_connection")
+	errHandshake          = result.Errorf(1043, "08S01", "Bad handshake")
+	errNoCursor           = result.Errorf(1421, "HY000", "The statement has no open cursor")
+	errEmptyQuery         = result.Errorf(1065, "42000", "Query was empty")
+	errOldClient          = result.Errorf(1251, "08004", "Client does not support authentication protocol requested by server; consider upgrading MySQL client")
+	errNoTLS              = result.Errorf(1043, "08S01", "TLS is not enabled on this server")
+	errOnlyTLS            = result.Errorf(3159, "HY000", "Connections using insecure transport are prohibited while require_secure_transport=ON.")
 )

@@ -6,12 +6,14 @@ import (
 	"io"
 
 	proto "github.com/go-mysql-org/go-mysql/mysql"
+
+	"dorisgo/fe/result"
 )
 
 var (
 	// ErrNoLocalFiles refuses LOAD DATA for a client that sends no files.
-	ErrNoLocalFiles = &protocolError{1148, "42000", "The client does not allow LOAD DATA LOCAL: connect with --local-infile, or your driver's option for it"}
-	errPreparedFile = &protocolError{1295, "HY000", "LOAD DATA is not supported in the prepared statement protocol"}
+	ErrNoLocalFiles = result.Errorf(1148, "42000", "The client does not allow LOAD DATA LOCAL: connect with --local-infile, or your driver's option for it")
+	errPreparedFile = result.Errorf(1295, "HY000", "LOAD DATA is not supported in the prepared statement protocol")
 )
 
 // LocalFile asks the client for a file and passes it to read as it arrives. The reader

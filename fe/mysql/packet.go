@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/result"
 )
 
 const (
@@ -30,7 +31,7 @@ const (
 	step = 1 << 20
 )
 
-var errOutOfOrder = &protocolError{1156, "08S01", "Got packets out of order"}
+var errOutOfOrder = result.Errorf(1156, "08S01", "Got packets out of order")
 
 // tooLarge is the error of a payload over the limit, or over the budget if err is
 // set. left is how many bytes of its present packet are still to be read.

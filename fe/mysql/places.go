@@ -3,7 +3,8 @@ package mysql
 import (
 	"context"
 	"errors"
-	"fmt"
+
+	"dorisgo/fe/result"
 )
 
 // Allowance says how many connections a user may have.
@@ -103,7 +104,7 @@ func (s *Server) freeTier(user string, may Allowance, local bool) (tier, error) 
 	}
 	switch {
 	case may.Most > 0 && held >= may.Most:
-		return 0, &protocolError{CodeUserConnections, "42000", fmt.Sprintf("Reach limit of connections. Total: %d, User: %d, Current: %d", limit, may.Most, held)}
+		return 0, result.Errorf(CodeUserConnections, "42000", "Reach limit of connections. Total: %d, User: %d, Current: %d", limit, may.Most, held)
 	case s.places[regular] < limit:
 		return regular, nil
 	case held < limit && own[reserved] < limit/reservePart-s.places[reserved]:

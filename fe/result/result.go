@@ -3,6 +3,7 @@
 package result
 
 import (
+	"fmt"
 	"time"
 
 	"dorisgo/block"
@@ -68,6 +69,20 @@ type OK struct {
 	// Info is a text that clients show after the count of rows.
 	Info []byte
 }
+
+// Errorf returns an error with a MySQL code and a SQLSTATE that no kind of doriserr has.
+func Errorf(code uint16, state, format string, args ...any) error {
+	return &codedError{fmt.Errorf(format, args...), code, state}
+}
+
+type codedError struct {
+	error
+	code  uint16
+	state string
+}
+
+// MySQLError is the code and SQLSTATE for the ERR packet.
+func (e *codedError) MySQLError() (code uint16, state string) { return e.code, e.state }
 
 // Null is the text that WriteTexts writes as NULL.
 const Null = `\N`

@@ -3,6 +3,8 @@ package session
 import (
 	"slices"
 	"strings"
+
+	"dorisgo/fe/result"
 )
 
 // charsets are the character sets that a client may name. All text travels as
@@ -43,7 +45,7 @@ func checkCharset(_, text string) (string, error) {
 	if name := strings.ToLower(text); slices.Contains(charsets, name) {
 		return name, nil
 	}
-	return "", errCharset(text)
+	return "", result.Errorf(1115, "42000", "Unknown character set: '%s': expected %s", text, Charset)
 }
 
 // checkCollation takes the collations of the character sets by their prefix.

@@ -1,24 +1,10 @@
 package session
 
 import (
-	"fmt"
-
 	"dorisgo/doriserr"
+	"dorisgo/fe/result"
 	"dorisgo/internal/spell"
 )
-
-// Error is an error of SET whose MySQL code no other package uses.
-type Error struct {
-	code  uint16
-	state string
-	text  string
-}
-
-// Error is the text for the client.
-func (e *Error) Error() string { return e.text }
-
-// MySQLError is the code and SQLSTATE for the ERR packet.
-func (e *Error) MySQLError() (code uint16, state string) { return e.code, e.state }
 
 func errUnknown(name string) error {
 	names := make([]string, len(variables))
@@ -33,25 +19,9 @@ func errWrongValue(name, val, expected string) error {
 }
 
 func errWrongType(name, expected string) error {
-	return &Error{1232, "42000", fmt.Sprintf("Incorrect argument type to variable '%s': expected %s", name, expected)}
+	return result.Errorf(1232, "42000", "Incorrect argument type to variable '%s': expected %s", name, expected)
 }
 
 func errReadOnly(name string) error {
-	return &Error{1238, "HY000", fmt.Sprintf("Variable '%s' is a read only variable", name)}
-}
-
-func errSessionOnly(name string) error {
-	return &Error{1228, "HY000", fmt.Sprintf("Variable '%s' is a SESSION variable and can't be used with SET GLOBAL", name)}
-}
-
-func errGlobalOnly(name string) error {
-	return &Error{1229, "HY000", fmt.Sprintf("Variable '%s' is a GLOBAL variable and should be set with SET GLOBAL", name)}
-}
-
-func errTimeZone(name string) error {
-	return &Error{1298, "HY000", fmt.Sprintf("Unknown or incorrect time zone: '%s': expected a name such as 'Europe/Berlin' or an offset such as '+02:00'", name)}
-}
-
-func errCharset(name string) error {
-	return &Error{1115, "42000", fmt.Sprintf("Unknown character set: '%s': expected %s", name, Charset)}
+	return result.Errorf(1238, "HY000", "Variable '%s' is a read only variable", name)
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"dorisgo/fe/result"
 )
 
 // Globals is the values that new sessions start with: the defaults and what
@@ -65,7 +67,7 @@ func CheckGlobal(name string, val Value) (stored string, err error) {
 	case ReadOnly:
 		return "", errReadOnly(v.Name)
 	case SessionOnly:
-		return "", errSessionOnly(v.Name)
+		return "", result.Errorf(1228, "HY000", "Variable '%s' is a SESSION variable and can't be used with SET GLOBAL", v.Name)
 	}
 	val, err = v.Convert(val)
 	if err != nil {

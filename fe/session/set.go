@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/result"
 	"dorisgo/value"
 )
 
@@ -75,7 +76,7 @@ func (s *Session) settable(name string) (*Variable, error) {
 	case ReadOnly:
 		return nil, errReadOnly(v.Name)
 	case GlobalOnly:
-		return nil, errGlobalOnly(v.Name)
+		return nil, result.Errorf(1229, "HY000", "Variable '%s' is a GLOBAL variable and should be set with SET GLOBAL", v.Name)
 	}
 	return v, nil
 }

@@ -3,6 +3,7 @@ package session
 import (
 	"time"
 
+	"dorisgo/fe/result"
 	"dorisgo/value"
 )
 
@@ -13,7 +14,7 @@ var SystemZone = value.SystemZone
 func LoadLocation(text string) (*time.Location, string, error) {
 	loc, err := value.ParseZone(text)
 	if err != nil {
-		return nil, "", errTimeZone(text)
+		return nil, "", result.Errorf(1298, "HY000", "Unknown or incorrect time zone: '%s': expected a name such as 'Europe/Berlin' or an offset such as '+02:00'", text)
 	}
 	return loc, loc.String(), nil
 }
