@@ -127,7 +127,7 @@ func (u *User) Env() *translate.Env {
 	return &translate.Env{
 		DB: u.Vars.DB, User: u.Vars.User + "@" + u.Vars.UserHost, ConnectionID: uint64(u.Vars.ConnID),
 		LastInsertID: u.Vars.Int("last_insert_id"), RecursionDepth: u.Vars.Int("cte_max_recursion_depth"),
-		AnyGrouped: !u.Vars.OnlyFullGroupBy(), Version: u.Vars.Text("version"), Now: time.Now().In(u.Vars.Location()),
+		AnyGrouped: !u.Vars.HasMode(session.OnlyFullGroupBy), Version: u.Vars.Text("version"), Now: time.Now().In(u.Vars.Location()),
 		Variable: func(name string, global bool) (any, error) {
 			get := u.Vars.Get
 			if global {

@@ -10,6 +10,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/fe/dispatch"
+	"dorisgo/fe/session"
 	"dorisgo/meta"
 	"dorisgo/sql/badrows"
 	"dorisgo/sql/insert"
@@ -140,4 +141,6 @@ func (in *inserter) fillAutoIncrement(ctx context.Context, t *meta.Table, rows *
 }
 
 // numbersZero reports whether 0 asks for an automatic id, as in MySQL. In Doris, 0 is a value.
-func (in *inserter) numbersZero(t *meta.Table) bool { return t.MySQL && !in.vars.NoAutoValueOnZero() }
+func (in *inserter) numbersZero(t *meta.Table) bool {
+	return t.MySQL && !in.vars.HasMode(session.NoAutoValueOnZero)
+}

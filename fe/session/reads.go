@@ -45,7 +45,7 @@ func checkReadOwnWrites(name, text string) (string, error) {
 	if word := strings.ToLower(text); word == "strict" || word == readAll {
 		return word, nil
 	}
-	switch on, err := (&Variable{Name: name}).toBool(String(text)); {
+	switch on, err := (&Variable{Name: name}).toBool(text); {
 	case err != nil:
 		return "", doriserr.New(doriserr.WrongVariableValue, "Variable '%s' can't be set to the value of '%.100s': expected on, off, strict or all", name, text)
 	case on.Int != 0:

@@ -31,7 +31,6 @@ type Session struct {
 	// What hot paths read, kept in step with the variables.
 	loc            *time.Location
 	groupCommit    string
-	groupCommitSet bool
 	token          string
 	insertStrict   bool
 	filterRatio    float64
@@ -90,8 +89,10 @@ var hot = map[int]func(s *Session, v Value){
 		}
 	},
 	groupCommitID: func(s *Session, v Value) {
-		_, over := s.over[groupCommitID]
-		s.groupCommit, s.groupCommitSet = v.Str, over || s.globals.set[groupCommitID]
+		s.groupCommit = ""
+		if _, set := s.over[groupCommitID]; set || s.globals.set[groupCommitID] {
+			s.groupCommit = v.Str
+		}
 	},
 	tokenID: func(s *Session, v Value) {
 		s.token = v.Str
@@ -146,12 +147,7 @@ func (s *Session) Location() *time.Location { return s.loc }
 
 // GroupCommit is the mode that SET or SET GLOBAL gave the session, "" if none did:
 // then the table's property counts (docs/group-commit.md).
-func (s *Session) GroupCommit() string {
-	if !s.groupCommitSet {
-		return ""
-	}
-	return s.groupCommit
-}
+func (s *Session) GroupCommit() string { return s.groupCommit }
 
 // InsertStrict is enable_insert_strict.
 func (s *Session) InsertStrict() bool { return s.insertStrict }
@@ -174,17 +170,11 @@ func (s *Session) ReadOnly() bool { return s.readOnly }
 // NoBackslashEscapes reports whether sql_mode has NO_BACKSLASH_ESCAPES.
 func (s *Session) NoBackslashEscapes() bool { return s.HasMode(NoBackslashEscapes) }
 
-// NoAutoValueOnZero reports whether sql_mode has NO_AUTO_VALUE_ON_ZERO.
-func (s *Session) NoAutoValueOnZero() bool { return s.HasMode(NoAutoValueOnZero) }
-
 // LoadsDump reports whether the session has the settings with which dumps begin. They change
 // sql_mode for each trigger, and those of phpMyAdmin set nothing else.
 func (s *Session) LoadsDump() bool {
 	return strings.EqualFold(s.Text("sql_mode"), "NO_AUTO_VALUE_ON_ZERO") || !s.Bool("unique_checks") && !s.Bool("foreign_key_checks")
 }
-
-// OnlyFullGroupBy reports whether sql_mode has ONLY_FULL_GROUP_BY.
-func (s *Session) OnlyFullGroupBy() bool { return s.HasMode(OnlyFullGroupBy) }
 
 // MaxAllowedPacket is max_allowed_packet, in bytes.
 func (s *Session) MaxAllowedPacket() int { return s.maxAllowedPacket }

@@ -106,30 +106,24 @@ func (v *Variable) Show(val Value) string {
 // Convert makes the stored value from one that a client set, of any kind. The
 // error is the client's.
 func (v *Variable) Convert(val Value) (Value, error) {
-	if val.Kind == NullValue {
-		if v.Nullable {
-			return Null, nil
-		}
+	text, null := val.Text()
+	switch {
+	case null && v.Nullable:
+		return Null, nil
+	case null:
 		return Null, errWrongValue(v.Name, "NULL", v.expected())
-	}
-	switch v.Default.Kind {
-	case BoolValue:
-		return v.toBool(val)
-	case IntValue:
-		return v.toInt(val)
-	case FloatValue:
-		return v.toFloat(val)
-	}
-	text, _ := val.Text()
-	if v.Enum != nil {
-		for _, e := range v.Enum {
-			if strings.EqualFold(e, text) {
-				return String(e), nil
-			}
+	case v.Default.Kind == BoolValue:
+		return v.toBool(text)
+	case v.Default.Kind == IntValue:
+		return v.toInt(text)
+	case v.Default.Kind == FloatValue:
+		return v.toFloat(text)
+	case v.Enum != nil:
+		if i := slices.IndexFunc(v.Enum, func(e string) bool { return strings.EqualFold(e, text) }); i >= 0 {
+			return String(v.Enum[i]), nil
 		}
 		return Null, errWrongValue(v.Name, text, v.expected())
-	}
-	if v.check != nil {
+	case v.check != nil:
 		stored, err := v.check(v.Name, text)
 		return String(stored), err
 	}
@@ -158,8 +152,7 @@ func (v *Variable) expected() string {
 	return "a string"
 }
 
-func (v *Variable) toBool(val Value) (Value, error) {
-	text, _ := val.Text()
+func (v *Variable) toBool(text string) (Value, error) {
 	switch strings.ToLower(text) {
 	case "1", "on", "true", "yes":
 		return Bool(true), nil
@@ -169,8 +162,7 @@ func (v *Variable) toBool(val Value) (Value, error) {
 	return Null, errWrongValue(v.Name, text, v.expected())
 }
 
-func (v *Variable) toInt(val Value) (Value, error) {
-	text, _ := val.Text()
+func (v *Variable) toInt(text string) (Value, error) {
 	n, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
 	if bytes, ok := prop.SizeOf(text); ok && strings.HasSuffix(v.Name, "_mem_limit") {
 		n, err = bytes, nil
@@ -188,8 +180,7 @@ func (v *Variable) toInt(val Value) (Value, error) {
 	return Int(n), nil
 }
 
-func (v *Variable) toFloat(val Value) (Value, error) {
-	text, _ := val.Text()
+func (v *Variable) toFloat(text string) (Value, error) {
 	f, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	switch {
 	case err != nil, math.IsNaN(f):
