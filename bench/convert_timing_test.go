@@ -93,7 +93,7 @@ func BenchmarkTextToBlock(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			if got, err := d.Text(sql, h.ValuesPos, target, out); err != nil || got.Loaded != n {
+			if got, err := d.Decode(sql, h.ValuesPos, nil, target, out); err != nil || got.Loaded != n {
 				b.Fatal(got, err)
 			}
 		}
@@ -127,7 +127,7 @@ func BenchmarkParamsToBlock(b *testing.B) {
 			out.Reset()
 			body, bitmap := next()[14:], (len(sent)+7)/8
 			p.Bind(sent, body[:bitmap], body[bitmap+1:], nil)
-			if got, err := d.Binary(prep.SQL, prep.Header.ValuesPos, &p, target, out); err != nil || got.Loaded != n {
+			if got, err := d.Decode(prep.SQL, prep.Header.ValuesPos, &p, target, out); err != nil || got.Loaded != n {
 				b.Fatal(got, err)
 			}
 		}

@@ -108,7 +108,7 @@ func (l *lineitem) statement(n int) func(into *block.Block) {
 	nulls, params, decoder := make([]byte, len(types)/8+1), &insert.Params{}, &insert.Decoder{}
 	return func(into *block.Block) {
 		params.Bind(types, nulls, values, nil)
-		_, err := decoder.Binary(sql, 0, params, l.target, into)
+		_, err := decoder.Decode(sql, 0, params, l.target, into)
 		succeed(l.b, err)
 	}
 }

@@ -118,7 +118,7 @@ func (w *world) UnderLease(ctx context.Context, lease Lease, compute func(contex
 func (w *world) values(table, text string) *block.Block {
 	t := w.tables[table]
 	b := block.New(t.Types())
-	must(new(insert.Decoder).Text([]byte(text), 0, must(insert.NewTarget(t, nil, time.Time{}, time.UTC, true)), b))
+	must(new(insert.Decoder).Decode([]byte(text), 0, nil, must(insert.NewTarget(t, nil, time.Time{}, time.UTC, true)), b))
 	return b
 }
 

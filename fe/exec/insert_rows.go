@@ -57,10 +57,7 @@ func (in *inserter) decode(ctx context.Context, p *insertPlan, st *statement, ro
 func (in *inserter) decodeValues(p *insertPlan, st *statement, rows *block.Block, expressions bool) (insert.Result, error) {
 	d := &in.decoder
 	d.NoBackslashEscapes, d.Rejected, d.Expressions = in.vars.NoBackslashEscapes(), in.srv.rejectedOf(p.table), expressions
-	if st.params != nil {
-		return d.Binary(st.text, p.header.ValuesPos, st.params, p.target, rows)
-	}
-	return d.Text(st.text, p.header.ValuesPos, p.target, rows)
+	return d.Decode(st.text, p.header.ValuesPos, st.params, p.target, rows)
 }
 
 // checkFiltered applies insert_max_filter_ratio, and warns of the rows and values that a statement loses.

@@ -134,9 +134,9 @@ func compareBatchesWithRows(t *testing.T, seed uint64) {
 		if r.IntN(20) == 0 {
 			p.long = [][]byte{[]byte("2024-01-01")}
 		}
-		res, err := byColumn.Binary([]byte(sql), 0, p, g, got)
+		res, err := byColumn.Decode([]byte(sql), 0, p, g, got)
 		checkBlock(t, got, base, res, err)
-		wantRes, wantErr := byRow.Binary([]byte(sql), 0, p, g, want)
+		wantRes, wantErr := byRow.Decode([]byte(sql), 0, p, g, want)
 		if !reflect.DeepEqual(err, wantErr) || !reflect.DeepEqual(res, wantRes) || dump(got) != dump(want) {
 			t.Fatalf("seed %d:\n got %+v, %v, %q\nwant %+v, %v, %q", seed, res, err, dump(got), wantRes, wantErr, dump(want))
 		}
@@ -160,7 +160,7 @@ func TestBatchWithACharacterAcrossTwoRows(t *testing.T) {
 		pk.str(s)
 	}
 	tab := table(col("s", varchar(9), true))
-	_, err := new(Decoder).Binary([]byte(strings.Repeat(",(?)", 8)[1:]), 0, pk.params(), newTarget(t, tab, nil), block.New(tab.Types()))
+	_, err := new(Decoder).Decode([]byte(strings.Repeat(",(?)", 8)[1:]), 0, pk.params(), newTarget(t, tab, nil), block.New(tab.Types()))
 	if err == nil || !strings.Contains(err.Error(), "UTF-8") || !strings.Contains(err.Error(), "row=4") {
 		t.Error(err)
 	}
@@ -184,7 +184,7 @@ func TestPlainRowsAreBatchedWithoutAllocations(t *testing.T) {
 		}
 		allocations := testing.AllocsPerRun(10, func() {
 			b.Reset()
-			if res, err := d.Binary(sql, 0, p, g, b); err != nil || res.Loaded != rows {
+			if res, err := d.Decode(sql, 0, p, g, b); err != nil || res.Loaded != rows {
 				t.Fatal(res, err)
 			}
 		})

@@ -25,7 +25,7 @@ func execute(t *testing.T, tab *meta.Table, cols []string, strict bool, pk *pack
 	sql := []byte("(" + strings.Repeat("?,", len(cols)-1) + "?)")
 	var d Decoder
 	b := block.New(tab.Types())
-	_, err = d.Binary(sql, 0, &p, g, b)
+	_, err = d.Decode(sql, 0, &p, g, b)
 	return b, err
 }
 
@@ -171,7 +171,7 @@ func TestLongData(t *testing.T) {
 	run := func(values []byte, long [][]byte) {
 		t.Helper()
 		p.Bind(pk.types, pk.nulls(), values, long)
-		if _, err := d.Binary(prep.SQL, prep.Header.ValuesPos, &p, g, b); err != nil {
+		if _, err := d.Decode(prep.SQL, prep.Header.ValuesPos, &p, g, b); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -202,7 +202,7 @@ func TestParamsMixed(t *testing.T) {
 	p := *pk.params()
 	var d Decoder
 	b := block.New(t3.Types())
-	r, err := d.Binary(prep.SQL, prep.Header.ValuesPos, &p, newTarget(t, t3, prep.Header.Columns), b)
+	r, err := d.Decode(prep.SQL, prep.Header.ValuesPos, &p, newTarget(t, t3, prep.Header.Columns), b)
 	if err != nil || dump(b) != "1,lit's,NULL;2,x,NULL;3,NULL,-3" || r.Loaded != 3 {
 		t.Errorf("%s, %+v, %v", dump(b), r, err)
 	}
@@ -221,7 +221,7 @@ func TestParamsInExpression(t *testing.T) {
 	p := *pk.params()
 	d := Decoder{Expressions: true}
 	b := block.New(t3.Types())
-	if _, err := d.Binary(prep.SQL, prep.Header.ValuesPos, &p, newTarget(t, t3, nil), b); err != nil || dump(b) != "42,NULL,3" {
+	if _, err := d.Decode(prep.SQL, prep.Header.ValuesPos, &p, newTarget(t, t3, nil), b); err != nil || dump(b) != "42,NULL,3" {
 		t.Errorf("%s, %v", dump(b), err)
 	}
 }

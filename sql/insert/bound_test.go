@@ -23,7 +23,7 @@ func TestBoundValuesAreChecked(t *testing.T) {
 				p.Bind(types, pk.nulls(), values, nil)
 				target, b := newTarget(t, tab, nil), block.New(tab.Types())
 				target.strict = strict
-				_, err := (&Decoder{Expressions: true}).Binary([]byte(sql), 0, &p, target, b)
+				_, err := (&Decoder{Expressions: true}).Decode([]byte(sql), 0, &p, target, b)
 				return b, err
 			}
 			types := slices.Clone(pk.types)

@@ -102,16 +102,13 @@ type Result struct {
 	Upsert int
 }
 
-// Text reads the rows that start at pos (Header.ValuesPos) of sql into b, which
+// Decode reads the rows that start at pos (Header.ValuesPos) of sql into b, which
 // has the columns of the target's table. After an error b is as before.
 // The errors are *doriserr.Error and ErrExpression.
-func (d *Decoder) Text(sql []byte, pos int, t *Target, b *block.Block) (Result, error) {
-	return d.Binary(sql, pos, nil, t, b)
-}
-
-// Binary is Text for a prepared statement: each question mark takes the next
-// value of p. Literals may stand beside them.
-func (d *Decoder) Binary(sql []byte, pos int, p *Params, t *Target, b *block.Block) (Result, error) {
+//
+// p is nil unless the statement is a prepared one: each question mark then takes
+// the next value of p. Literals may stand beside them.
+func (d *Decoder) Decode(sql []byte, pos int, p *Params, t *Target, b *block.Block) (Result, error) {
 	base := b.Rows()
 	d.src, d.params, d.target = sql, p, t
 	err := d.rows(pos, b)

@@ -7,7 +7,7 @@
 //
 //	ParseHeader (or Headers, which remembers)  -> Header: table, columns, where VALUES ends
 //	NewTarget                                  -> Target: value position to block column, defaults
-//	Decoder.Text / Decoder.Binary              -> rows in the block, counts, or an error
+//	Decoder.Decode                             -> rows in the block, counts, or an error
 //
 // Rows that consist of parameters alone are decoded by column (batch.go).
 // Only a value that is no literal is parsed into a tree (expression.go).

@@ -59,7 +59,7 @@ func TestRepeatedExpressions(t *testing.T) {
 	}
 	const sql = `(?+1, concat('a'), 1+1), (?+1 , concat('a'), 1+10), (?+1*2, concat('a','b'), 1+1), (?+1/**/+?, concat('a'), 1+1--1)`
 	d, b := Decoder{Expressions: true}, block.New(t3.Types())
-	if _, err := d.Binary([]byte(sql), 0, pk.params(), newTarget(t, t3, nil), b); err != nil || dump(b) != "1,a,2;2,a,11;4,ab,2;8,a,3" {
+	if _, err := d.Decode([]byte(sql), 0, pk.params(), newTarget(t, t3, nil), b); err != nil || dump(b) != "1,a,2;2,a,11;4,ab,2;8,a,3" {
 		t.Errorf("%s, %v", dump(b), err)
 	}
 }

@@ -52,9 +52,9 @@ func FuzzText(f *testing.F) {
 		d := Decoder{NoBackslashEscapes: mode&1 != 0, Expressions: mode&2 != 0}
 		g := fuzzTarget(t, mode&8 == 0)
 		b := block.New(wide.Types())
-		r, err := d.Text([]byte("()"), 0, g, b)
+		r, err := d.Decode([]byte("()"), 0, nil, g, b)
 		checkBlock(t, b, 0, r, err)
-		r, err = d.Text(sql, h.ValuesPos, g, b)
+		r, err = d.Decode(sql, h.ValuesPos, nil, g, b)
 		checkBlock(t, b, 1, r, err)
 		_, _ = Prepare(sql, d.NoBackslashEscapes)
 	})
@@ -91,7 +91,7 @@ func FuzzParams(f *testing.F) {
 		sql = append(sql, ')')
 		b := block.New(wide.Types())
 		var d Decoder
-		r, err := d.Binary(sql, 0, &p, fuzzTarget(t, strict), b)
+		r, err := d.Decode(sql, 0, &p, fuzzTarget(t, strict), b)
 		checkBlock(t, b, 0, r, err)
 		_, _ = p.AppendSQL(nil, sql, false)
 	})

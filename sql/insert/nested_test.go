@@ -56,7 +56,7 @@ func TestNestedParameters(t *testing.T) {
 	pk.str("{7, true}")
 	params := *pk.params()
 	b := block.New(nestedTable.Types())
-	_, err = new(Decoder).Binary(p.SQL, p.Header.ValuesPos, &params, newTarget(t, nestedTable, nil), b)
+	_, err = new(Decoder).Decode(p.SQL, p.Header.ValuesPos, &params, newTarget(t, nestedTable, nil), b)
 	if got, want := dump(b), `["\", \"", null],{-1:[0.3]},{"x":7, "y":1}`; got != want {
 		t.Errorf("got %s, want %s: %v", got, want, err)
 	}

@@ -12,7 +12,7 @@ const MaxParams = 65535
 // Prepared is an INSERT ... VALUES statement with parameters. It is immutable.
 type Prepared struct {
 	Header *Header
-	// SQL is the statement's text, a copy; Decoder.Binary reads it from
+	// SQL is the statement's text, a copy; Decoder.Decode reads it from
 	// Header.ValuesPos on.
 	SQL []byte
 	// Params is the number of parameters, Rows that of rows, Width that of

@@ -59,7 +59,7 @@ func TestNumbersAreRounded(t *testing.T) {
 				t.Fatal(err)
 			}
 			b := block.New(narrow.Types())
-			_, err = (&Decoder{Expressions: true}).Text([]byte(tt.values), 0, target, b)
+			_, err = (&Decoder{Expressions: true}).Decode([]byte(tt.values), 0, nil, target, b)
 			if got := stored(b, err); got != want && (err == nil || !strings.HasPrefix(got, want)) {
 				t.Errorf("%s, strict %t: %q, want %q", tt.values, strict, got, want)
 			}
@@ -76,7 +76,7 @@ func TestParametersAreRounded(t *testing.T) {
 	var params Params
 	params.Bind(p.types, make([]byte, len(p.types)), p.values, nil)
 	b := block.New(narrow.Types())
-	_, err := new(Decoder).Binary([]byte(strings.Repeat("(?), ", 7)+"(?)"), 0, &params, newTarget(t, narrow, []string{"n"}), b)
+	_, err := new(Decoder).Decode([]byte(strings.Repeat("(?), ", 7)+"(?)"), 0, &params, newTarget(t, narrow, []string{"n"}), b)
 	if got := stored(b, err); got != "3 2 3 2 3 2 3 2" {
 		t.Error(got)
 	}
@@ -108,7 +108,7 @@ func TestStoredDefaultWithAFraction(t *testing.T) {
 	old := table(col("id", typeInt, true), col("n", typeInt, true))
 	old.Columns[1].Default = &meta.Default{Kind: meta.DefaultLiteral, Text: "1.5"}
 	b := block.New(old.Types())
-	_, err := new(Decoder).Text([]byte("(7)"), 0, newTarget(t, old, []string{"id"}), b)
+	_, err := new(Decoder).Decode([]byte("(7)"), 0, nil, newTarget(t, old, []string{"id"}), b)
 	if got := stored(b, err); got != "7 1" {
 		t.Error(got)
 	}

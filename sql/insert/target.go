@@ -195,18 +195,14 @@ func (g *Target) evaluate() error {
 }
 
 func (g *Target) appendDefault(dst *block.Column, c *meta.Column) error {
-	d := c.Default
-	if d == nil {
-		dst.AppendNull()
-		return nil
-	}
-	switch d.Kind {
-	case meta.DefaultLiteral:
+	switch d := c.Default; {
+	case d == nil:
+	case d.Kind == meta.DefaultLiteral:
 		// A table of release 0.8.0 may have an INT with the default 1.5.
 		return dst.AppendText([]byte(d.Text), &block.ConvertOptions{Loc: g.opts.Loc, Lossy: true})
-	case meta.DefaultCurrentTimestamp:
+	case d.Kind == meta.DefaultCurrentTimestamp:
 		return g.appendNow(dst, d.Scale)
-	case meta.DefaultCurrentDate:
+	case d.Kind == meta.DefaultCurrentDate:
 		return g.appendTime(dst, eval.Today(g.now))
 	}
 	dst.AppendNull()

@@ -30,7 +30,7 @@ var wide = table(
 func load(t *testing.T, d *Decoder, tab *meta.Table, cols []string, values string) (*block.Block, Result, error) {
 	t.Helper()
 	b := block.New(tab.Types())
-	r, err := d.Text([]byte(values), 0, newTarget(t, tab, cols), b)
+	r, err := d.Decode([]byte(values), 0, nil, newTarget(t, tab, cols), b)
 	return b, r, err
 }
 
@@ -130,10 +130,10 @@ func TestErrors(t *testing.T) {
 		var d Decoder
 		b := block.New(t3.Types())
 		g := newTarget(t, t3, nil)
-		if _, err := d.Text([]byte("(7,'kept',NULL)"), 0, g, b); err != nil {
+		if _, err := d.Decode([]byte("(7,'kept',NULL)"), 0, nil, g, b); err != nil {
 			t.Fatal(err)
 		}
-		_, err := d.Text([]byte(c.in), 0, newTarget(t, t3, c.cols), b)
+		_, err := d.Decode([]byte(c.in), 0, nil, newTarget(t, t3, c.cols), b)
 		if !doriserr.Is(err, c.kind) || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v (%s), want %s", c.in, err, doriserr.KindOf(err), c.want)
 		}
@@ -151,7 +151,7 @@ func TestNotStrict(t *testing.T) {
 	var d Decoder
 	b := block.New(t3.Types())
 	long := strings.Repeat("中", 22)
-	r, err := d.Text([]byte(`(1,'a','x'),('bad','b',NULL),(NULL,'c',3),(4,'`+long+`',99999999999),(5,'d',5),(6,'e',DEFAULT)`), 0, g, b)
+	r, err := d.Decode([]byte(`(1,'a','x'),('bad','b',NULL),(NULL,'c',3),(4,'`+long+`',99999999999),(5,'d',5),(6,'e',DEFAULT)`), 0, nil, g, b)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -163,7 +163,7 @@ func TestNotStrict(t *testing.T) {
 		t.Errorf("result %+v", r)
 	}
 	// A wrong number of values is an error of the statement in every mode.
-	if _, err := d.Text([]byte("(1,'a',1),(2)"), 0, g, b); !doriserr.Is(err, doriserr.ColumnCount) || b.Rows() != 4 {
+	if _, err := d.Decode([]byte("(1,'a',1),(2)"), 0, nil, g, b); !doriserr.Is(err, doriserr.ColumnCount) || b.Rows() != 4 {
 		t.Errorf("wrong count: %v, %d rows", err, b.Rows())
 	}
 }
@@ -220,7 +220,7 @@ func TestDefaults(t *testing.T) {
 	var d Decoder
 	run := func(sql string) {
 		t.Helper()
-		if _, err := d.Text([]byte(sql), 0, g, b); err != nil {
+		if _, err := d.Decode([]byte(sql), 0, nil, g, b); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -250,7 +250,7 @@ func TestMaxBytes(t *testing.T) {
 	d := Decoder{MaxBytes: 1 << 20}
 	sql := []byte("()" + strings.Repeat(",()", 1000))
 	b := block.New(tab.Types())
-	_, err := d.Text(sql, 0, newTarget(t, tab, nil), b)
+	_, err := d.Decode(sql, 0, nil, newTarget(t, tab, nil), b)
 	if !doriserr.Is(err, doriserr.ExceededLimit) || b.Rows() != 0 || b.MemSize() > 16<<20 {
 		t.Errorf("%v, %d rows, %d bytes", err, b.Rows(), b.MemSize())
 	}

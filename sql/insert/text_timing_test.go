@@ -42,7 +42,7 @@ func BenchmarkText(b *testing.B) {
 				if err := t.Begin(testNow, time.UTC, true); err != nil {
 					b.Fatal(err)
 				}
-				if _, err := d.Text(sql, h.ValuesPos, t, out); err != nil {
+				if _, err := d.Decode(sql, h.ValuesPos, nil, t, out); err != nil {
 					b.Fatal(err)
 				}
 			}
@@ -88,7 +88,7 @@ func BenchmarkBinary(b *testing.B) {
 			for b.Loop() {
 				out.Reset()
 				p.Bind(pk.types, nulls, pk.values, nil)
-				if _, err := d.Binary(prep.SQL, prep.Header.ValuesPos, &p, t, out); err != nil {
+				if _, err := d.Decode(prep.SQL, prep.Header.ValuesPos, &p, t, out); err != nil {
 					b.Fatal(err)
 				}
 			}
@@ -106,7 +106,7 @@ func BenchmarkExpression(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
 				out.Reset()
-				if _, err := d.Text(sql, 0, t, out); err != nil {
+				if _, err := d.Decode(sql, 0, nil, t, out); err != nil {
 					b.Fatal(err)
 				}
 			}
