@@ -11,14 +11,7 @@ import (
 
 // Statement is a parsed statement.
 type Statement struct {
-	DB, Table string
-	// Label is the name of WITH LABEL, unchecked; empty without one.
-	Label string
-	// Columns are the target columns, nil for all of the table's.
-	Columns    []string
-	Partitions []string
-	// Temporary says that Partitions are temporary ones.
-	Temporary bool
+	insert.Header
 	// Items are the expressions of the select list without their aliases; Star
 	// says that it is the star alone.
 	Items []string
@@ -48,9 +41,7 @@ func Parse(sql string) (*Statement, error) {
 		return nil, doriserr.New(doriserr.Analysis, "parse db and tb with wrong sql:%s", sql)
 	}
 	p := &parser{Src: src, Pos: h.ValuesPos, seen: map[string]bool{}}
-	p.s = Statement{
-		DB: h.DB, Table: h.Table, Label: h.Label, Columns: h.Columns, Partitions: h.Partitions, Temporary: h.Temporary, Properties: map[string]string{},
-	}
+	p.s = Statement{Header: h, Properties: map[string]string{}}
 	if err := token.Try(p.query); err != nil {
 		return nil, err
 	}
