@@ -28,7 +28,7 @@ func showProperty(_ context.Context, s *request, st *ddl.Show) (*Result, error) 
 
 // showAllProperties has a row for each user. LIKE chooses the keys within the rows, as in Doris.
 func showAllProperties(_ context.Context, s *request, st *ddl.Show) (*Result, error) {
-	r := &Result{Columns: []string{"User", "Properties"}, liked: true}
+	r := &Result{Columns: []string{"User", "Properties"}}
 	for _, u := range meta.Read(s.Catalog, (*meta.State).Users) {
 		chosen := map[string]string{}
 		for _, row := range s.properties(u) {
@@ -39,6 +39,7 @@ func showAllProperties(_ context.Context, s *request, st *ddl.Show) (*Result, er
 		text, _ := json.Marshal(chosen) // texts always have a JSON form
 		r.Rows = append(r.Rows, []string{u.Name, string(text)})
 	}
+	st.Like = nil // it has been applied
 	return r, nil
 }
 

@@ -3,7 +3,8 @@ package show
 import (
 	"cmp"
 	"context"
-	"encoding/json"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"fmt"
 	"regexp"
 	"slices"
@@ -95,14 +96,8 @@ func withoutMessages(text string) string {
 
 // asJSON is {} for no entries.
 func asJSON[K comparable, V any](m map[K]V) string {
-	if len(m) == 0 {
-		return "{}"
-	}
-	var b strings.Builder
-	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false)
-	_ = e.Encode(m) // of texts and numbers
-	return strings.TrimSpace(b.String())
+	text, _ := json.Marshal(m, json.Deterministic(true), jsontext.AllowInvalidUTF8(true), jsontext.EscapeForJS(true)) // of texts and numbers
+	return string(text)
 }
 
 func shownSource(j *meta.RoutineLoad) map[string]string {

@@ -62,7 +62,8 @@ func (sc Schema) Rows(ctx context.Context, ref *logical.TableRef) (columns []val
 			wanted[t.Columns[i].Name] = string(value.AppendText(nil, s.Type, s.Ranges[0].Low.Value))
 		}
 	}
-	r := &schemaReader{ctx: ctx, s: sc.s, rights: sc.s.user.Rights(), databases: sc.catalog.restrict(wanted), needs: func(column string) bool { return used[column] }}
+	r := &schemaReader{ctx: ctx, s: sc.s, rights: sc.s.user.Rights(), databases: sc.catalog.restrict(wanted)}
+	r.needsSizes = used["TABLE_ROWS"] || used["AVG_ROW_LENGTH"] || used["DATA_LENGTH"]
 	return columns, func(yield func(*block.Block, error) bool) {
 		if t.rows == nil {
 			return

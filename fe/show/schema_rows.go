@@ -28,8 +28,8 @@ type schemaReader struct {
 	s         *request
 	databases schemaCatalog
 	rights    priv.Rights
-	// needs says which columns, by name, the query looks at.
-	needs func(column string) bool
+	// needsSizes says that the query looks at a column with the size of a table.
+	needsSizes bool
 	// add takes a row, with a cell for each column. It drops those after the query has stopped reading.
 	add     func(...cell)
 	stopped bool
@@ -193,14 +193,10 @@ func (s *request) changed(t *meta.Table) cell {
 // replicas, empty as long as nothing is known.
 type tableSize struct{ rows, average, bytes string }
 
-func (r *schemaReader) needsSizes() bool {
-	return r.needs("TABLE_ROWS") || r.needs("AVG_ROW_LENGTH") || r.needs("DATA_LENGTH")
-}
-
 // sizes gives the sizes of a database's tables. Backends report them to the leader, which
 // is asked if this frontend does not lead and they are wanted.
 func (r *schemaReader) sizes(d shownDatabase) (func(*meta.Table) tableSize, error) {
-	if !r.needsSizes() || d.name == meta.InformationSchema || len(d.tables) == 0 {
+	if !r.needsSizes || d.name == meta.InformationSchema || len(d.tables) == 0 {
 		return func(*meta.Table) tableSize { return tableSize{} }, nil
 	}
 	if !r.s.Cluster.Follows() {
@@ -254,7 +250,7 @@ func (r *schemaReader) partitions() error {
 				continue
 			}
 			own := map[string]tableSize{t.Name: sizes(t)}
-			if r.needsSizes() && t.Partitioned() && !r.stopped {
+			if r.needsSizes && t.Partitioned() && !r.stopped {
 				if own, err = r.partitionSizes(d.name, t); err != nil {
 					return err
 				}

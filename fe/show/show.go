@@ -32,8 +32,6 @@ type Result struct {
 	Rows    [][]string
 	// like is the column that LIKE matches.
 	like int
-	// liked says that the form has applied LIKE itself.
-	liked bool
 	// totals come last, whatever the statement filters or sorts.
 	totals [][]string
 }
@@ -213,7 +211,7 @@ func (s *request) askLeader(ctx context.Context, sql string) (*Result, error) {
 
 // narrow applies LIKE, WHERE, ORDER BY and LIMIT.
 func (r *Result) narrow(st *ddl.Show) error {
-	if st.Like != nil && !r.liked {
+	if st.Like != nil {
 		r.Rows = slices.DeleteFunc(r.Rows, func(row []string) bool { return !eval.Like(*st.Like, row[r.like]) })
 	}
 	if st.Where != nil {

@@ -27,15 +27,9 @@ func showTransaction(_ context.Context, s *request, st *ddl.Show) (*Result, erro
 	}
 	r := &Result{Columns: []string{"TransactionId", "Label", "Coordinator", "TransactionStatus", "LoadJobSourceType", "PrepareTime", "PreCommitTime",
 		"CommitTime", "PublishTime", "FinishTime", "Reason", "ErrorReplicasCount", "ListenerId", "TimeoutMs", "ErrMsg"}}
-	if st.Where == nil {
+	unknown := func(c string) bool { return !slices.Contains([]string{"id", "label", "status"}, strings.ToLower(c)) }
+	if st.Where == nil || slices.ContainsFunc(st.Where.Columns(nil), unknown) {
 		return nil, errTransactionWhere
-	}
-	for _, c := range st.Where.Columns(nil) {
-		switch strings.ToLower(c) {
-		case "id", "label", "status":
-		default:
-			return nil, errTransactionWhere
-		}
 	}
 	label, byLabel := st.Where.Equal("label")
 	id, byID := st.Where.Equal("id")
