@@ -40,13 +40,7 @@ var introducers = setOf(`_ARMSCII8 _ASCII _BIG5 _BINARY _CP1250 _CP1251 _CP1256 
 	_LATIN2 _LATIN5 _LATIN7 _MACCE _MACROMAN _SJIS _SWE7 _TIS620 _UCS2 _UJIS _UTF16 _UTF16LE _UTF32 _UTF8
 	_UTF8MB3 _UTF8MB4`)
 
-func setOf(words string) map[string]bool {
-	set := map[string]bool{}
-	for w := range strings.FieldsSeq(words) {
-		set[w] = true
-	}
-	return set
-}
+func setOf(words string) map[string]bool { return byWord(map[string]bool{words: true}) }
 
 // byWord gives each word of a key the key's value.
 func byWord[V any](groups map[string]V) map[string]V {
