@@ -121,12 +121,12 @@ func (r *Rows) checkKey(b *block.Block, row int, lacking partSet) (reason string
 	for i, p := range m.parts {
 		switch c, null := &m.table.Columns[p.col], b.Col(p.col).IsNull(row); {
 		case lacking&(1<<i) == 0:
-		case !c.Key && (!deletes || hasTimedDefault(*c)):
+		case !c.Key && (!deletes || c.HasTimedDefault()):
 		case !c.Key:
 			return fmt.Sprintf("column_name[%s], the delete lacks this sequence value, and would lose against its row: send it in deletes too", c.Name)
 		case deletes && (whole || c.AutoIncrement), null && m.replaces && whole:
 			return r.keylessReason(p.col, deletes)
-		case null, whole, deletes, p.fields != nil && !hasTimedDefault(*c):
+		case null, whole, deletes, p.fields != nil && !c.HasTimedDefault():
 			r.note(row, p.col, keyless, nil)
 		}
 	}

@@ -184,8 +184,11 @@ type Column struct {
 }
 
 // Varies reports whether the tries of a load may give the column different values.
-func (c *Column) Varies() bool {
-	return c.AutoIncrement || c.Default != nil && (c.Default.Kind == DefaultCurrentTimestamp || c.Default.Kind == DefaultCurrentDate)
+func (c *Column) Varies() bool { return c.AutoIncrement || c.HasTimedDefault() }
+
+// HasTimedDefault reports whether the column's default depends on the time of a write.
+func (c *Column) HasTimedDefault() bool {
+	return c.Default != nil && (c.Default.Kind == DefaultCurrentTimestamp || c.Default.Kind == DefaultCurrentDate)
 }
 
 // TypeName is the type as it was declared.

@@ -156,6 +156,11 @@ func hasPredicate(parts []txn.PartitionCommit) bool {
 	})
 }
 
+// ColumnByName is the index of the column with a name in any case, or -1.
+func (t *Table) ColumnByName(name string) int {
+	return slices.IndexFunc(t.Columns, func(c Column) bool { return strings.EqualFold(c.Name, name) })
+}
+
 // ColumnByID is the index of the column with a unique id, or -1.
 func (t *Table) ColumnByID(id int32) int {
 	return slices.IndexFunc(t.Columns, func(c Column) bool { return c.UniqueID == id })

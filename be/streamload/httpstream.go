@@ -116,7 +116,7 @@ func (s *Settings) statementMapping(ctx context.Context, t *meta.Table, o load.M
 		}
 	}
 	for _, name := range columns {
-		if !slices.ContainsFunc(t.Columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, name) }) {
+		if t.ColumnByName(name) < 0 {
 			return nil, doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in table %s", name, t.Name)
 		}
 	}

@@ -3,7 +3,6 @@ package streamload
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"dorisgo/load"
@@ -28,7 +27,7 @@ func (s *Settings) readColumns(ctx context.Context, t *meta.Table, b *body) erro
 	visible, hidden := len(t.Visible()), 0
 	inPlace := len(names) >= visible
 	for i, name := range names {
-		at := slices.IndexFunc(t.Columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, name) })
+		at := t.ColumnByName(name)
 		if at < 0 {
 			unknown = append(unknown, name)
 		} else if at >= visible {

@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"golang.org/x/sync/semaphore"
 
@@ -147,9 +146,7 @@ func planFor(st *meta.State, r *fepb.EnsureTableRequest, l Limits) (p plan) {
 }
 
 func planColumns(t *meta.Table, r *fepb.EnsureTableRequest, l Limits) plan {
-	missing := slices.DeleteFunc(slices.Clone(r.Columns), func(c *fepb.WantedColumn) bool {
-		return slices.ContainsFunc(t.Columns, func(has meta.Column) bool { return strings.EqualFold(has.Name, c.Name) })
-	})
+	missing := slices.DeleteFunc(slices.Clone(r.Columns), func(c *fepb.WantedColumn) bool { return t.ColumnByName(c.Name) >= 0 })
 	switch total := len(t.Visible()) + len(missing); {
 	case t.View != nil:
 		return refuse("%s is a view", t.Name)

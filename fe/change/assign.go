@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strconv"
-	"strings"
 
 	"dorisgo/block"
 	"dorisgo/doriserr"
@@ -59,7 +58,7 @@ func newTarget(env Env, db, alias string, t *meta.Table, set []syntax.Assignment
 	g := &target{table: newTable(t), Env: env, db: db, alias: alias, conv: insert.NewAssigner(t, env.SQL.Now, !env.SQL.Strict)}
 	list := make([]assignment, len(set))
 	for i, a := range set {
-		at := columnIndex(t, a.Column.Name)
+		at := t.ColumnByName(a.Column.Name)
 		if at < 0 {
 			return nil, nil, doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in 'field list'", a.Column.Name)
 		}
@@ -83,10 +82,6 @@ func (g *target) warn(text string) {
 	if g.Warn != nil {
 		g.Warn(text)
 	}
-}
-
-func columnIndex(t *meta.Table, name string) int {
-	return slices.IndexFunc(t.Columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, name) })
 }
 
 func assigned(set []assignment, column int) int {

@@ -81,7 +81,7 @@ func NewInsert(env Env, db string, t *meta.Table, rows *block.Block, on OnDuplic
 
 // depends reports whether a may use or replace the result of earlier assignments.
 func (g *target) depends(a assignment, earlier []assignment) bool {
-	changed := func(name string) bool { return assigned(earlier, columnIndex(g.Table, name)) >= 0 }
+	changed := func(name string) bool { return assigned(earlier, g.Table.ColumnByName(name)) >= 0 }
 	// In the name of a field of a STRUCT, the column comes earlier.
 	return assigned(earlier, a.column) >= 0 ||
 		syntax.Contains(a.expr, func(c *syntax.Column) bool { return changed(c.Name) || changed(c.Table) || changed(c.DB) })

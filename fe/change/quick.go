@@ -33,7 +33,7 @@ func newQuick(e syntax.Expr, t *meta.Table, alias string, now time.Time, into va
 	q := quick{expr: e, now: now, into: into, columns: map[syntax.Expr]int{}}
 	trial := eval.Env{Mode: eval.Assignment, Into: q.into.Kind, Now: now, Resolve: func(e syntax.Expr) (eval.Value, bool) {
 		if c, ok := e.(*syntax.Column); ok && c.DB == "" && (c.Table == "" || c.Table == alias) {
-			if at := columnIndex(t, c.Name); at >= 0 && !needsEngine(&t.Columns[at]) {
+			if at := t.ColumnByName(c.Name); at >= 0 && !needsEngine(&t.Columns[at]) {
 				q.columns[e] = at
 				return eval.Null(t.Columns[at].Type), true
 			}

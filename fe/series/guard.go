@@ -41,7 +41,7 @@ func CheckOverwrite(view View, t *meta.Table, scans []logical.TableRef) error {
 		if !hasLayout(scan.Table) {
 			continue
 		}
-		days, narrowed := scan.Domain[slices.IndexFunc(scan.Table.Columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, prometheus.SeriesLayout.Time) })]
+		days, narrowed := scan.Domain[scan.Table.ColumnByName(prometheus.SeriesLayout.Time)]
 		if !narrowed {
 			return nil
 		}

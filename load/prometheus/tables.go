@@ -11,7 +11,6 @@ package prometheus
 import (
 	"iter"
 	"slices"
-	"strings"
 	"time"
 
 	"dorisgo/doriserr"
@@ -78,7 +77,7 @@ func CheckTable(t *meta.Table) error {
 		return refuse("it is not a DUPLICATE KEY table")
 	}
 	for _, want := range layout.Columns {
-		i := slices.IndexFunc(t.Columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, want.Name) })
+		i := t.ColumnByName(want.Name)
 		if i < 0 || t.Columns[i].Type.Kind != kinds[want.Name] || t.Columns[i].Default != nil && t.Columns[i].Default.Kind != meta.DefaultNull {
 			return refuse("it needs the column " + want.Name + " " + want.Type + ", without a default")
 		}

@@ -120,7 +120,7 @@ func (k *Key) timeCure(at int) string {
 		return "send one, or use a table whose key has a DATETIME(6) named " + k.timeName
 	}
 	rename := fmt.Sprintf("run ALTER TABLE `%s` RENAME COLUMN `%s` `%s`", k.table.Name, c.Name, k.timeName)
-	if k.findColumn(k.timeName) >= 0 {
+	if k.table.ColumnByName(k.timeName) >= 0 {
 		rename = "rename or drop the column " + k.timeName + ", and " + rename
 	}
 	return "to fill it with the row's time, " + rename
@@ -166,8 +166,4 @@ func hasDefault(c *meta.Column) bool { return c.Default != nil && c.Default.Kind
 // isTag reports whether any sender has had a tag for the column.
 func (k *Key) isTag(c *meta.Column) bool {
 	return slices.ContainsFunc(k.table.ColumnClaims, func(claim meta.Claim) bool { return claim.Tag && claim.Holds(c) })
-}
-
-func (k *Key) findColumn(name string) int {
-	return slices.IndexFunc(k.table.Columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, name) })
 }

@@ -66,7 +66,7 @@ func (k *Key) Guard(batch *Batch, t *Table, b *Binding, rows []int32, documents 
 	year, month, day := now.In(zone).Date()
 	g := Guard{
 		key: k, batch: batch, table: t, binding: b, documents: documents, series: k.Series(t, b),
-		timeAt: k.findColumn(k.timeName), totals: slices.ContainsFunc(k.table.Columns, accumulates),
+		timeAt: k.table.ColumnByName(k.timeName), totals: slices.ContainsFunc(k.table.Columns, accumulates),
 		dayStart: min(time.Date(year, month, day, 0, 0, 0, 0, zone).UnixMicro(), now.Add(-delay).UnixMicro()),
 		dayEnd:   max(time.Date(year, month, day+1, 0, 0, 0, 0, zone).UnixMicro(), now.Add(delay).UnixMicro()),
 	}
@@ -98,7 +98,7 @@ func (g *Guard) findTags() {
 		}
 	}
 	for _, name := range g.table.Layout.Tags {
-		add(g.key.findColumn(name))
+		add(g.key.table.ColumnByName(name))
 	}
 	for _, claim := range t.ColumnClaims {
 		if claim.Tag {
@@ -300,11 +300,11 @@ func (g *Guard) foreignDifference(row *Row, found gap, p Pair) string {
 func (g *Guard) documentDifference(p Pair) string {
 	replacesRows := g.key.table.Keys == meta.UniqueKeys
 	for _, name := range []string{IDColumn, "message"} {
-		if at := g.key.findColumn(name); slices.Contains(g.addedColumns(), at) && (p.changes(at) || replacesRows && p.differs(at)) {
+		if at := g.key.table.ColumnByName(name); slices.Contains(g.addedColumns(), at) && (p.changes(at) || replacesRows && p.differs(at)) {
 			return name
 		}
 	}
-	if at := g.key.findColumn("doc"); at >= 0 && p.changes(at) {
+	if at := g.key.table.ColumnByName("doc"); at >= 0 && p.changes(at) {
 		return g.documents.OtherField(p.Old.Col(at).Raw(p.OldRow), p.New.Col(at).Raw(p.NewRow))
 	}
 	return ""
@@ -355,7 +355,7 @@ func (g *Guard) addedColumns() []int {
 		return g.added
 	}
 	g.added = []int{}
-	t, last := g.key.table, g.key.findColumn(meta.DeleteSignColumn)
+	t, last := g.key.table, g.key.table.ColumnByName(meta.DeleteSignColumn)
 	if t.Keys == meta.AggregateKeys && len(t.SchemaChanges) > 0 {
 		last = g.timeAt
 	}

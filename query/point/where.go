@@ -5,7 +5,6 @@ import (
 	"slices"
 	"sort"
 	"strconv"
-	"strings"
 	"time"
 
 	"dorisgo/block"
@@ -28,7 +27,7 @@ func (f *From) column(e syntax.Expr) int {
 	if !ok || n.Table != "" && n.Table != cmp.Or(f.Alias, f.Table.Name) || n.DB != "" && n.DB != f.DB {
 		return -1
 	}
-	return slices.IndexFunc(f.Table.Columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, n.Name) })
+	return f.Table.ColumnByName(n.Name)
 }
 
 // Condition is what is understood of a WHERE.

@@ -186,7 +186,7 @@ func (p *parser) alterAdd() change {
 	}
 	return func(b *builder) error {
 		for i := range defs {
-			if ifNotExists && b.index(defs[i].Name) >= 0 {
+			if ifNotExists && b.t.ColumnByName(defs[i].Name) >= 0 {
 				continue
 			}
 			if err := b.addColumn(&defs[i], at); err != nil {
@@ -212,7 +212,7 @@ func (p *parser) alterDrop() change {
 	ifExists, name := p.Accept("IF", "EXISTS"), p.Name()
 	p.AcceptOne("CASCADE", "RESTRICT")
 	return func(b *builder) error {
-		if ifExists && b.index(name) < 0 {
+		if ifExists && b.t.ColumnByName(name) < 0 {
 			return nil
 		}
 		return b.dropColumn(name)

@@ -84,7 +84,7 @@ func (b *builder) shortenKey(was *meta.Table) {
 
 // existing is the index of a column that a clause names.
 func (b *builder) existing(name string) (int, error) {
-	if i := b.index(name); i >= 0 {
+	if i := b.t.ColumnByName(name); i >= 0 {
 		return i, nil
 	}
 	return 0, doriserr.New(doriserr.UnknownColumn, "Column[%s] does not exist in table %s", name, b.t.Name)
@@ -274,7 +274,7 @@ func (b *builder) dropColumn(name string) error {
 
 func (b *builder) renameColumn(from, to string) error {
 	i, err := b.existing(from)
-	if err == nil && b.index(to) != i {
+	if err == nil && b.t.ColumnByName(to) != i {
 		err = b.columnName(to)
 	}
 	if err != nil {
@@ -317,7 +317,7 @@ func (b *builder) replaceMentions(name string, with ...string) {
 func (b *builder) reorder(names []string) error {
 	var ordered []meta.Column
 	for _, name := range names {
-		i := b.index(name)
+		i := b.t.ColumnByName(name)
 		if i < 0 {
 			return analysis("Column[%s] does not exist or is listed twice", name)
 		}

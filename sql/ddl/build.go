@@ -120,14 +120,10 @@ func (b *builder) columnName(name string) error {
 	if err := CheckNewColumnName(name); err != nil {
 		return err
 	}
-	if b.index(name) >= 0 {
+	if b.t.ColumnByName(name) >= 0 {
 		return analysis("Duplicate column name '%s'", name)
 	}
 	return nil
-}
-
-func (b *builder) index(name string) int {
-	return slices.IndexFunc(b.t.Columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, name) })
 }
 
 // checkDefault checks that a default fits its column.
@@ -194,7 +190,7 @@ func (b *builder) keys() error {
 		return analysis("The number of key columns should be less than the number of columns.")
 	}
 	for i, name := range cols {
-		if b.index(name) < 0 {
+		if b.t.ColumnByName(name) < 0 {
 			return analysis("Key column[%s] doesn't exist.", name)
 		}
 		if got := b.t.Columns[i].Name; !strings.EqualFold(got, name) {
@@ -317,7 +313,7 @@ func (b *builder) distribution(o BuildOptions) error {
 		}
 	}
 	for _, name := range d.Columns {
-		i := b.index(name)
+		i := b.t.ColumnByName(name)
 		if i < 0 {
 			return analysis("Distribution column(%s) doesn't exist.", name)
 		}
@@ -375,7 +371,7 @@ func (b *builder) randomRefused() bool {
 // model refuses what the table model rules out.
 func (b *builder) model() error {
 	// Scans find replaced rows by DuckDB's column of this name, which a file must not have.
-	if b.t.Keys != meta.DuplicateKeys && b.index("file_row_number") >= 0 {
+	if b.t.Keys != meta.DuplicateKeys && b.t.ColumnByName("file_row_number") >= 0 {
 		return analysis("The column name file_row_number is reserved in %s KEY tables: choose another one", strings.ToUpper(keysName(b.t.Keys)))
 	}
 	if b.t.Keys == meta.AggregateKeys && b.t.AutoColumn() >= 0 {

@@ -234,7 +234,7 @@ func (b *builder) dropUnfitKey() error {
 		return nil
 	}
 	for _, name := range key.Columns {
-		switch i := b.index(name); {
+		switch i := b.t.ColumnByName(name); {
 		case i < 0:
 		case !canBeKey(&b.t.Columns[i]) || b.c.Columns[i].Generated:
 			b.lose(name, "it cannot be a key, so the PRIMARY KEY is left out")

@@ -297,7 +297,7 @@ func (b *builder) addIndexes(defs ...IndexDef) error {
 func (b *builder) resolveIndex(d *IndexDef) error {
 	d.Columns = slices.Clone(d.Columns)
 	for i, name := range d.Columns {
-		at := b.index(name)
+		at := b.t.ColumnByName(name)
 		if at < 0 {
 			return analysis("column '%s' of index '%s' does not exist", name, d.Name)
 		}
@@ -327,7 +327,7 @@ func (b *builder) resolveIndex(d *IndexDef) error {
 	if d.Detail = d.Using; len(d.Properties) > 0 {
 		d.Detail += " PROPERTIES(" + string(appendProperties(nil, d.Properties, ", ")) + ")"
 	}
-	return d.check(b.t.Columns[b.index(d.Columns[0])].Type)
+	return d.check(b.t.Columns[b.t.ColumnByName(d.Columns[0])].Type)
 }
 
 func (b *builder) warnIndex(d *IndexDef) {

@@ -108,7 +108,7 @@ func (b *builder) primaryKeys(d *IndexDef) error {
 	b.t.Keys = meta.UniqueKeys
 	var order []int
 	for _, name := range d.Columns {
-		i := b.index(name)
+		i := b.t.ColumnByName(name)
 		if i < 0 {
 			return analysis("Key column[%s] doesn't exist.", name)
 		}

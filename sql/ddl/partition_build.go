@@ -34,7 +34,7 @@ func (b *builder) partitionColumns() error {
 	}
 	out := meta.Partitioning{Kind: by.Kind, Auto: by.Auto, Unit: by.Unit}
 	for _, name := range by.Columns {
-		i := b.index(name)
+		i := b.t.ColumnByName(name)
 		if i < 0 {
 			return analysis("Partition column[%s] does not exist in column list.", name)
 		}

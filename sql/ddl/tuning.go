@@ -35,7 +35,7 @@ func (s *Tuning) Check(t *meta.Table) error {
 
 func (b *builder) hasColumns(names []string) error {
 	for _, name := range names {
-		if b.index(name) < 0 {
+		if b.t.ColumnByName(name) < 0 {
 			return doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in '%s'", name, b.t.Name)
 		}
 	}

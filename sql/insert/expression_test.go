@@ -45,7 +45,7 @@ func TestExpressions(t *testing.T) {
 			t.Errorf("%s: %v", c.in, err)
 			continue
 		}
-		if got := strings.Split(dump(b), ",")[columnIndex(wide, c.col)]; got != c.want {
+		if got := strings.Split(dump(b), ",")[wide.ColumnByName(c.col)]; got != c.want {
 			t.Errorf("%s is %s, want %s", c.in, got, c.want)
 		}
 	}

@@ -2,7 +2,6 @@ package insert
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 	"time"
 
@@ -71,7 +70,7 @@ func mapColumns(t *meta.Table, cols []string, now time.Time, loc *time.Location,
 		}
 	}
 	for _, name := range cols {
-		i := columnIndex(t, name)
+		i := t.ColumnByName(name)
 		if i < 0 {
 			return nil, doriserr.New(doriserr.UnknownColumn, "Unknown column '%s' in '%s'", name, t.Name)
 		}
@@ -96,7 +95,7 @@ func mapColumns(t *meta.Table, cols []string, now time.Time, loc *time.Location,
 		g.fill = append(g.fill, i)
 	}
 	for i := range t.Columns {
-		g.timed = g.timed || isTimed(t.Columns[i].Default)
+		g.timed = g.timed || t.Columns[i].HasTimedDefault()
 		g.rawBytes = g.rawBytes || t.Columns[i].Declared != "" && bytesKindOf(&t.Columns[i]) > asBinary
 	}
 	g.set(now, loc, strict)
@@ -166,19 +165,11 @@ func (g *Target) Kept() []int { return g.kept }
 // Table is the table of the target.
 func (g *Target) Table() *meta.Table { return g.table }
 
-func columnIndex(t *meta.Table, name string) int {
-	return slices.IndexFunc(t.Columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, name) })
-}
-
 // hasDefault reports whether a row may leave the column out.
 func hasDefault(c *meta.Column) bool { return c.Default != nil || c.TakesNull() }
 
 func noDefault(c *meta.Column) error {
 	return doriserr.New(doriserr.Analysis, "Column has no default value, column=%s", c.Name)
-}
-
-func isTimed(d *meta.Default) bool {
-	return d != nil && (d.Kind == meta.DefaultCurrentTimestamp || d.Kind == meta.DefaultCurrentDate)
 }
 
 // evaluate computes the row of defaults.

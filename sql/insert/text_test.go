@@ -63,7 +63,7 @@ func TestValues(t *testing.T) {
 			t.Errorf("%s %s: %v", c.col, c.in, err)
 			continue
 		}
-		i := columnIndex(wide, c.col)
+		i := wide.ColumnByName(c.col)
 		var got []string
 		for _, row := range strings.Split(dump(b), ";") {
 			got = append(got, strings.Split(row, ",")[i])

@@ -103,7 +103,7 @@ func field(t *meta.Table, x *meta.Index) (fulltext.Field, bool) {
 	if !Is(x) || t.Keys == meta.AggregateKeys {
 		return fulltext.Field{}, false
 	}
-	i := slices.IndexFunc(t.Columns, func(c meta.Column) bool { return strings.EqualFold(c.Name, x.Columns[0]) })
+	i := t.ColumnByName(x.Columns[0])
 	a, err := Analyzer(x)
 	if i < 0 || err != nil {
 		return fulltext.Field{}, false
