@@ -52,9 +52,7 @@ func (f *dataFile) describe(tabletID int64) *bepb.PinnedFile {
 	for i := range f.columns {
 		c, s := &f.columns[i], &all[i]
 		s.UniqueId, s.Bytes, s.Lower, s.Upper = c.UniqueID, c.Bytes, c.Lower, c.Upper
-		if c.Nulls >= 0 {
-			s.Nulls = &c.Nulls
-		}
+		s.Nulls = &c.Nulls
 		if c.NaNs >= 0 {
 			s.Nans = &c.NaNs
 		}

@@ -134,7 +134,7 @@ func (b boundedLists) Discard(n int) (int, error) {
 func (r *Reader) check(end int64) error {
 	rows := int64(0)
 	for _, g := range r.footer.Groups {
-		ok := len(g.Chunks) == len(r.footer.Schema)-1 && 0 < g.Rows && g.Rows <= scanGroupRows
+		ok := len(g.Chunks) > 0 && len(g.Chunks) == len(r.footer.Schema)-1 && 0 < g.Rows && g.Rows <= scanGroupRows
 		for i := 0; ok && i < len(g.Chunks); i++ {
 			m := &g.Chunks[i].Meta
 			ok = m.Values == g.Rows && m.start() > 0 && m.Size > 0 && m.BloomLength >= 0 && m.start() < end && m.Size <= end-m.start()-int64(m.BloomLength)

@@ -25,52 +25,13 @@ type Summary struct {
 // ColumnStats describe the values of a column in a file.
 type ColumnStats struct {
 	UniqueID int32
-	// Nulls and NaNs are -1 if they are not known. NaNs is known only for floats.
+	// NaNs is -1 if it is not known, as for all types but floats.
 	Nulls, NaNs int64
 	// Bytes is what the column takes in the file.
 	Bytes int64
 	// No value is below Lower or above Upper; -0 is below 0. Both are nil, or both are set and
 	// encoded as in Parquet's statistics. Texts, such as a LARGEINT, are ordered by their bytes.
 	Lower, Upper []byte
-}
-
-// These are the parts of any program's footer that a Summary needs.
-type (
-	anyFooter struct {
-		Schema []struct {
-			Type thrift.Null[format.Type] `thrift:"1,optional"`
-			ID   thrift.Null[int32]       `thrift:"9,optional"`
-		} `thrift:"2,required"`
-		Groups []struct {
-			Chunks []struct {
-				Meta anyChunk `thrift:"3,required"`
-			} `thrift:"1,required"`
-			Rows int64 `thrift:"3,required"`
-		} `thrift:"4,required"`
-		CreatedBy string `thrift:"6,optional"`
-	}
-	anyChunk struct {
-		Size       int64 `thrift:"7,required"`
-		DataAt     int64 `thrift:"9,required"`
-		WordsAt    int64 `thrift:"11,optional"`
-		Statistics struct {
-			Nulls thrift.Null[int64]  `thrift:"3,optional"`
-			Max   thrift.Null[string] `thrift:"5,optional"`
-			Min   thrift.Null[string] `thrift:"6,optional"`
-		} `thrift:"12,optional"`
-	}
-)
-
-func decodeAnyFooter(p []byte) (f anyFooter, _ error) {
-	if err := decodeStruct(p, &f); err != nil {
-		return f, corrupt("its footer is unreadable: %v", err)
-	}
-	for _, g := range f.Groups {
-		if len(g.Chunks) == 0 || len(g.Chunks) != len(f.Schema)-1 {
-			return f, corrupt("a row group has %d columns instead of %d", len(g.Chunks), len(f.Schema)-1)
-		}
-	}
-	return f, nil
 }
 
 // Layout has the number of rows in each row group of a file, and its chunks in the order of the file.
@@ -86,78 +47,61 @@ type Extent struct {
 	From, To int64
 }
 
-// ReadLayout reads the footer of a rowset's file of size bytes, whichever release wrote it.
+// ReadLayout reads the footer of a file of size bytes.
 func ReadLayout(in io.ReaderAt, size int64) (l Layout, _ error) {
-	p, _, err := readFooter(in, size)
+	r, err := Open(in, size, nil)
 	if err != nil {
 		return l, err
 	}
-	f, err := decodeAnyFooter(p)
-	if err != nil {
-		return l, err
-	}
-	for group, g := range f.Groups {
+	for group, g := range r.footer.Groups {
 		l.Rows = append(l.Rows, g.Rows)
 		for i, c := range g.Chunks {
-			from := cmp.Or(c.Meta.WordsAt, c.Meta.DataAt)
-			l.Extents = append(l.Extents, Extent{group, f.Schema[i+1].ID.V, from, from + c.Meta.Size})
+			l.Extents = append(l.Extents, Extent{group, r.footer.Schema[i+1].ID.V, c.Meta.start(), c.Meta.start() + c.Meta.Size})
 		}
 	}
 	return l, nil
 }
 
-// Summarize reads the footer of a rowset's file of size bytes, whichever release wrote it. cols
-// are among those that it was written with.
+// Summarize reads the footer of a file of size bytes. cols are among those that it was written with.
 func Summarize(in io.ReaderAt, size int64, cols []value.Column) (Summary, error) {
+	r, err := Open(in, size, cols)
+	if err != nil {
+		return Summary{}, err
+	}
 	p, start, err := readFooter(in, size)
 	if err != nil {
 		return Summary{}, err
 	}
-	f, err := decodeAnyFooter(p)
-	if err != nil {
-		return Summary{}, err
-	}
-	var s Summary
+	s := Summary{Rows: r.footer.Rows}
 	if s.Patches, err = findPatches(p, start, cols); err != nil {
 		return Summary{}, corrupt("its footer is unreadable: %v", err)
 	}
-	for _, g := range f.Groups {
-		first := &g.Chunks[0].Meta
-		s.Rows, s.SplitOffsets = s.Rows+g.Rows, append(s.SplitOffsets, cmp.Or(first.WordsAt, first.DataAt))
-	}
-	places := make(map[int32]int, len(f.Schema))
-	for i, field := range f.Schema {
-		if field.ID.Valid {
-			places[field.ID.V] = i
-		}
+	for _, g := range r.footer.Groups {
+		s.SplitOffsets = append(s.SplitOffsets, g.Chunks[0].Meta.start())
 	}
 	for _, c := range cols {
-		at := places[c.UniqueID] // the first field is the root
-		if at == 0 || f.Schema[at].Type.V != physical(c.Type) {
+		at, whole := r.places[c.UniqueID]
+		if !whole {
 			return Summary{}, errLacks(&c)
 		}
-		s.Columns = append(s.Columns, f.stats(&c, at-1))
+		s.Columns = append(s.Columns, r.footer.stats(&c, at.number))
 	}
 	return s, nil
 }
 
-func (f *anyFooter) stats(c *value.Column, number int) ColumnStats {
+// stats relies on a Writer's bounds: they count -0 in, and a group that has a NaN has none.
+func (f *footer) stats(c *value.Column, number int) ColumnStats {
 	s, as := ColumnStats{UniqueID: c.UniqueID, NaNs: -1}, physical(c.Type)
-	floats := as == format.Float || as == format.Double
-	// Only a Writer is known to count -0 in, and to leave out the bounds of a group that has a NaN.
-	bounded, found := !floats || f.CreatedBy == createdBy, false
+	bounded, found := true, false
 	var lower, upper string
 	for _, g := range f.Groups {
 		m := &g.Chunks[number].Meta
-		nulls, least, most := m.Statistics.Nulls, m.Statistics.Min, m.Statistics.Max
-		if s.Bytes += m.Size; nulls.Valid && s.Nulls >= 0 {
-			s.Nulls += nulls.V
-		} else {
-			s.Nulls = -1
-		}
-		if nulls.Valid && nulls.V == g.Rows {
+		s.Bytes += m.Size
+		s.Nulls += m.Statistics.Nulls
+		if m.Statistics.Nulls == g.Rows {
 			continue
 		}
+		least, most := m.Statistics.Min, m.Statistics.Max
 		if bounded = bounded && isBound(as, least) && isBound(as, most); !bounded {
 			continue
 		}
@@ -169,7 +113,7 @@ func (f *anyFooter) stats(c *value.Column, number int) ColumnStats {
 		}
 		found = true
 	}
-	if bounded && floats {
+	if bounded && (as == format.Float || as == format.Double) {
 		s.NaNs = 0
 	}
 	if bounded && found {

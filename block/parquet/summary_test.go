@@ -3,6 +3,7 @@ package parquet
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"io"
 	"math"
 	"os"
@@ -20,7 +21,7 @@ import (
 	"dorisgo/value"
 )
 
-// Arrow reads position deletes, and DuckDB's files are summarized, in package storage/export (TestModel).
+// Arrow reads position deletes in package storage/export (TestModel).
 
 func TestSummarize(t *testing.T) {
 	double := func(f float64) []byte { return binary.LittleEndian.AppendUint64(nil, math.Float64bits(f)) }
@@ -113,7 +114,7 @@ func FuzzSummarize(f *testing.F) {
 	f.Add(golden[len(golden)-100:])
 	f.Fuzz(func(t *testing.T, data []byte) {
 		_, err := Summarize(bytes.NewReader(data), int64(len(data)), blocktest.Columns(blocktest.Types...))
-		if err != nil && !doriserr.Is(err, doriserr.Corrupt) {
+		if err != nil && !doriserr.Is(err, doriserr.Corrupt) && !errors.Is(err, ErrForeign) {
 			t.Error(err)
 		}
 	})
