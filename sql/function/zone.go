@@ -11,64 +11,18 @@ import (
 )
 
 // DuckDB knows time zones only through an extension that is not linked. The offsets of the
-// session's zone come from zone_offset, a function of package duck, unless there are few
-// enough to write into the statement: the engine then needs no call, and backends of earlier
-// releases, which lack the function, can answer.
-
-const (
-	// maxOffsets is more than any zone has that has given up summer time.
-	maxOffsets = 100
-	// fewOffsets are as many as the engine plans quickly.
-	fewOffsets = 32
-	// maxOffsetText bounds how much text the offsets of one call repeat.
-	maxOffsetText = 32 << 10
-)
-
-type offset struct {
-	// from is the first second of the offset since 1970, in UTC.
-	from    int64
-	seconds int
-}
-
-// offsets are all offsets that a zone ever has, or nil if there are more than maxOffsets.
-func offsets(loc *time.Location) (out []offset) {
-	at := time.UnixMicro(value.MinDateTime).In(loc)
-	for range maxOffsets {
-		_, seconds := at.Zone()
-		out = append(out, offset{at.Unix(), seconds})
-		// In a leap year that follows a rule, the end may be the time that was asked about.
-		if _, at = at.ZoneBounds(); at.IsZero() {
-			return out
-		}
-	}
-	return nil
-}
+// session's zone come from zone_offset, a function of package duck.
 
 // offsetAt is SQL for the session's offset in seconds at when, SQL for seconds since 1970:
 // in UTC, or with local on the zone's clocks. Of a time that these show twice the first
 // counts, and one that they skip is the instant of the jump.
 func (t *Translator) offsetAt(when *expr.Node, local bool) *expr.Node {
-	list := offsets(t.Now.Location())
-	switch {
-	case len(list) == 1:
-		return expr.Raw(strconv.Itoa(list[0].seconds))
-	case list == nil, len(list)*when.Size() > maxOffsetText,
-		when.IsConstant() || len(list) > fewOffsets: // one call costs less than planning a long CASE
-		return expr.SQL("zone_offset($1, $2, $3)", when, t.zone(), strconv.FormatBool(local))
+	first := time.UnixMicro(value.MinDateTime).In(t.Now.Location())
+	if _, change := first.ZoneBounds(); change.IsZero() {
+		_, seconds := first.Zone()
+		return expr.Raw(strconv.Itoa(seconds))
 	}
-	var branches []*expr.Node
-	for i := len(list) - 1; i > 0; i-- {
-		o, before := list[i], list[i-1].seconds
-		from, seconds := o.from, expr.Raw(strconv.Itoa(o.seconds))
-		if local {
-			from += int64(before)
-			if o.seconds > before {
-				seconds = expr.SQL("least($1, $2 - ($3))", o.seconds, when, o.from)
-			}
-		}
-		branches = append(branches, expr.SQL("WHEN $1 >= $2 THEN $3", when, from, seconds))
-	}
-	return expr.SQL("(CASE $1 ELSE $2 END)", expr.Join(branches, " "), list[0].seconds)
+	return expr.SQL("zone_offset($1, $2, $3)", when, t.zone(), strconv.FormatBool(local))
 }
 
 // utcMicros is SQL for the microseconds since 1970 of an instant, or of a date in the session's zone.
