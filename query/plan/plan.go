@@ -132,7 +132,7 @@ func (r *reader) plan(root *logical.Fragment) (*Plan, error) {
 }
 
 // check refuses a plan that a backend of an older release may not understand.
-func (p *Plan) check() error { return Added.Check(p.Request, p.r.Statement.Calls, p.r.level) }
+func (p *Plan) check() error { return Added.Check(p.r.Statement.Calls, p.r.level) }
 
 // resultTypes are what the translation knows of the result's types.
 func resultTypes(tr *translate.Translated) []*bepb.ColumnDesc {

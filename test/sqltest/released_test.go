@@ -139,13 +139,11 @@ func TestReleasedBackends(t *testing.T) {
 		t.Fatal(err)
 	}
 	released := strings.Split(strings.TrimSpace(string(text)), "\n")
-	inQueries := map[string]bool{}
-	addFields(inQueries, (&bepb.QueryRequest{}).ProtoReflect().Descriptor())
 	for _, line := range now {
 		name, _, _ := strings.Cut(line, " ")
-		switch checked := inQueries[name] || !strings.Contains(name, "."); {
+		switch isFunction := !strings.Contains(name, "."); {
 		case slices.Contains(released, line) || optional[name] != "":
-		case !checked:
+		case !isFunction:
 			t.Errorf("backends of the last release lack %s: send it only from the next feature level on, or do without it there, and say which in optional", line)
 		case plan.Added[name] <= releasedLevel:
 			t.Errorf("backends of the last release lack %s: enter it in plan.Added with the next feature level, a function under a name of its own", line)
@@ -184,7 +182,7 @@ func TestStatementsAtTheReleasedLevel(t *testing.T) {
 				continue // a refused statement, or a line of results or comments
 			}
 			translated++
-			if err := plan.Added.Check(&bepb.QueryRequest{Sql: tr.SQL}, tr.Calls, releasedLevel); err != nil {
+			if err := plan.Added.Check(tr.Calls, releasedLevel); err != nil {
 				t.Errorf("%s: %s%v\nbelow that level, translate it as before (Env.FeatureLevel)", file, line, err)
 			}
 		}
