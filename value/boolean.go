@@ -26,19 +26,5 @@ func ParseBool(b []byte) (bool, error) {
 	return len(bytes.TrimLeft(n.Whole, "0"))+len(bytes.TrimLeft(n.Fraction, "0")) > 0, nil
 }
 
-// equalFold reports whether b is the lower-case ASCII word w in any case.
-func equalFold(b []byte, w string) bool {
-	if len(b) != len(w) {
-		return false
-	}
-	for i := range len(w) {
-		c := b[i]
-		if c-'A' < 26 {
-			c |= 0x20
-		}
-		if c != w[i] {
-			return false
-		}
-	}
-	return true
-}
+// equalFold reports whether b is the ASCII word w in any case. The equal lengths rule out Unicode's folding.
+func equalFold(b []byte, w string) bool { return len(b) == len(w) && bytes.EqualFold(b, []byte(w)) }

@@ -58,22 +58,10 @@ func (t Token) isAny(src []byte, words ...string) bool {
 	return t.Kind == Word && slices.ContainsFunc(words, func(w string) bool { return t.IsWord(src, w) })
 }
 
-// EqualFold reports whether b is the ASCII text upper in any case. Other than
-// bytes.EqualFold it knows no Unicode folding, as keywords have none.
+// EqualFold reports whether b is the ASCII text upper in any case. Keywords know no Unicode folding,
+// which the equal lengths rule out: what folds to an ASCII letter has several bytes.
 func EqualFold(b []byte, upper string) bool {
-	if len(b) != len(upper) {
-		return false
-	}
-	for i := range len(upper) {
-		c := b[i]
-		if 'a' <= c && c <= 'z' {
-			c -= 'a' - 'A'
-		}
-		if c != upper[i] {
-			return false
-		}
-	}
-	return true
+	return len(b) == len(upper) && bytes.EqualFold(b, []byte(upper))
 }
 
 // LineColumn is the line of a position, from 1, and its byte offset in that
