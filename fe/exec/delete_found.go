@@ -109,7 +109,7 @@ func (up *updater) deleteFoundAtCommit(ctx context.Context, u *boundUpdate, matc
 		return 0, err
 	}
 	others := up.reader.newBuffer(change.MaxRows, foundBytes)
-	defer others.release()
+	defer others.Release()
 	if err := up.holdRows(ctx, u, c.others, others.sink()); err != nil {
 		return 0, err
 	}

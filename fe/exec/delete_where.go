@@ -191,7 +191,7 @@ func (up *updater) valueOf(ctx context.Context, u *boundUpdate, e syntax.Expr) *
 		return nil
 	}
 	out := up.reader.newBuffer(1, change.MaxBytes)
-	defer out.release()
+	defer out.Release()
 	out.rows = tr.Constant
 	if tr.Constant == nil {
 		err = up.srv.Dispatch.Read(ctx, &dispatch.Query{Query: plan.Query{ID: queryID(up.newID()), Statement: tr}}, out.sink())

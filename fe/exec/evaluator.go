@@ -49,7 +49,7 @@ func (ev *evaluator) evaluate(ctx context.Context, e insert.Deferred, now time.T
 	if len(env.Locks.Calls) > 0 { // compute would translate without the answers
 		out := ev.reader.newBuffer(1, change.MaxBytes)
 		err = ev.reader.readForWrite(ctx, ev.newID(), tr, out.sink())
-		out.release()
+		out.Release()
 		if err != nil {
 			return c, err
 		}
@@ -78,7 +78,7 @@ func (ev *evaluator) compute(ctx context.Context, exprs []insert.Deferred, now t
 		return values, from, nil
 	}
 	out := ev.reader.newBuffer(1, change.MaxBytes)
-	defer out.release()
+	defer out.Release()
 	for len(values) < len(exprs) {
 		text, query, err := ev.parseValues(exprs[len(values):], env)
 		if err != nil {

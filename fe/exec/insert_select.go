@@ -8,6 +8,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/change"
 	"dorisgo/fe/dispatch"
+	"dorisgo/fe/mysql"
 	"dorisgo/fe/series"
 	"dorisgo/meta"
 	"dorisgo/rpc/bepb"
@@ -54,13 +55,13 @@ func (in *inserter) insertSelect(ctx context.Context, p *insertPlan, st *stateme
 	if _, looks := in.onDuplicate(p, st); !looks && !tr.NoTable && in.txns.open == nil && (in.vars.Autocommit() || p.commitsAlone()) {
 		return in.insertOnBackend(ctx, p, st, tr, env.Now, w)
 	}
-	out := &collector{conv: insert.NewConverter(p.target), rows: block.New(p.table.Types()), share: share{budget: in.reader.budget}}
+	out := &collector{conv: insert.NewConverter(p.target), rows: block.New(p.table.Types()), Share: mysql.Share{Budget: in.reader.budget}}
 	if tr.Constant != nil {
 		err = out.block(tr.Constant)
 	} else {
 		err = in.reader.readForWrite(ctx, st.id, tr, dispatch.Sink{Block: out.block})
 	}
-	out.release() // a transaction takes its own share
+	out.Release() // a transaction takes its own share
 	if err != nil {
 		return 0, dispatch.NotStored(err)
 	}
@@ -143,7 +144,7 @@ func (in *inserter) noteReading(t *meta.Table, o *bepb.Overwrite) (err error) {
 
 // collector converts the result of a query to rows of a table, and keeps them in memory.
 type collector struct {
-	share
+	mysql.Share
 	conv *insert.Converter
 	rows *block.Block
 }
@@ -152,11 +153,11 @@ func (c *collector) block(b *block.Block) error {
 	if err := c.conv.Append(c.rows, b); err != nil {
 		return err
 	}
-	size := max(c.rows.Bytes(), c.taken)
+	size := max(c.rows.Bytes(), c.Taken())
 	if size > change.MaxBytes {
 		return doriserr.New(doriserr.ExceededLimit, "the rows of the query take more than the %d MB that a transaction can hold: "+
 			"run INSERT ... SELECT outside BEGIN and with autocommit = 1, "+
 			`and give a table with a PRIMARY KEY the property "on_duplicate_key" = "replace"`, change.MaxBytes>>20)
 	}
-	return c.take(size - c.taken)
+	return c.Take(size - c.Taken())
 }

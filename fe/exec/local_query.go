@@ -10,6 +10,7 @@ import (
 	"dorisgo/block"
 	"dorisgo/doriserr"
 	"dorisgo/fe/dispatch"
+	"dorisgo/fe/mysql"
 	"dorisgo/fe/show"
 	"dorisgo/meta"
 	"dorisgo/query/duck"
@@ -75,7 +76,7 @@ func countSchemaTables(tr *translate.Translated) (n int) {
 }
 
 // schemaBlocks encodes the rows of a query's tables of information_schema, by their index, for backends, which have none.
-func (rd *reader) schemaBlocks(ctx context.Context, tr *translate.Translated, memory *share) (map[int][][]byte, error) {
+func (rd *reader) schemaBlocks(ctx context.Context, tr *translate.Translated, memory *mysql.Share) (map[int][][]byte, error) {
 	if countSchemaTables(tr) == 0 {
 		return nil, nil
 	}
@@ -91,7 +92,7 @@ func (rd *reader) schemaBlocks(ctx context.Context, tr *translate.Translated, me
 				return nil, err
 			}
 			p := block.AppendEncoded(nil, b)
-			if err := memory.takeForSchema(len(p)); err != nil {
+			if err := takeForSchema(memory, len(p)); err != nil {
 				return nil, err
 			}
 			out[i] = append(out[i], p)
@@ -101,11 +102,11 @@ func (rd *reader) schemaBlocks(ctx context.Context, tr *translate.Translated, me
 }
 
 // takeForSchema takes n bytes for rows of information_schema.
-func (s *share) takeForSchema(n int) error {
-	if s.taken+n > maxSchemaResult {
+func takeForSchema(s *mysql.Share, n int) error {
+	if s.Taken()+n > maxSchemaResult {
 		return doriserr.New(doriserr.ExceededLimit, "the result has more than %d MB: ask for fewer rows or columns of %s", maxSchemaResult>>20, meta.InformationSchema)
 	}
-	return s.take(n)
+	return s.Take(n)
 }
 
 // querySchema runs a query over tables of information_schema alone.
@@ -120,8 +121,8 @@ func (rd *reader) querySchema(ctx context.Context, tr *translate.Translated, out
 		columns, rows := schema.Rows(ctx, &ref)
 		q.Tables = append(q.Tables, duck.TableInput{Name: ref.Name, Columns: columns, Rows: rows})
 	}
-	memory := &share{budget: rd.budget}
-	defer memory.release()
+	memory := &mysql.Share{Budget: rd.budget}
+	defer memory.Release()
 	columns, blocks, err := collect(rd.asUser(ctx), engine, q, memory)
 	if err != nil {
 		return err
@@ -138,7 +139,7 @@ func (rd *reader) querySchema(ctx context.Context, tr *translate.Translated, out
 }
 
 // collect computes a whole result over information_schema.
-func collect(ctx context.Context, engine *duck.DB, q *duck.Query, memory *share) ([]value.Column, []*block.Block, error) {
+func collect(ctx context.Context, engine *duck.DB, q *duck.Query, memory *mysql.Share) ([]value.Column, []*block.Block, error) {
 	rows, err := engine.Query(ctx, q)
 	if err != nil {
 		return nil, nil, err
@@ -153,7 +154,7 @@ func collect(ctx context.Context, engine *duck.DB, q *duck.Query, memory *share)
 		if err != nil {
 			return nil, nil, err
 		}
-		if err := memory.takeForSchema(b.MemSize()); err != nil {
+		if err := takeForSchema(memory, b.MemSize()); err != nil {
 			return nil, nil, err
 		}
 		blocks = append(blocks, b)

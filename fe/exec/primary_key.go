@@ -29,7 +29,7 @@ func (in *inserter) countRows(ctx context.Context, db string, t *meta.Table) (in
 		return 0, err
 	}
 	out := in.reader.newBuffer(1, 1<<10)
-	defer out.release()
+	defer out.Release()
 	if err := in.reader.readForWrite(ctx, in.newID(), tr, out.sink()); err != nil {
 		return 0, err
 	}

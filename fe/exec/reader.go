@@ -89,8 +89,8 @@ func (rd *reader) withQuery(ctx context.Context, id [16]byte, tr *translate.Tran
 
 // withQueryNow prepares a query for backends, and passes it to use. The query is valid until use returns.
 func (rd *reader) withQueryNow(ctx context.Context, id [16]byte, tr *translate.Translated, use func(*dispatch.Query) error) (err error) {
-	r, memory := rd.newQuery(ctx, id, tr), &share{budget: rd.budget}
-	defer memory.release()
+	r, memory := rd.newQuery(ctx, id, tr), &mysql.Share{Budget: rd.budget}
+	defer memory.Release()
 	r.Blocks, err = rd.schemaBlocks(ctx, tr, memory)
 	if err == nil {
 		err = rd.addUncommitted(ctx, r, memory)
@@ -113,7 +113,7 @@ func (cl *caller) newQuery(ctx context.Context, id [16]byte, tr *translate.Trans
 }
 
 // addUncommitted gives a query the rows of the open transaction.
-func (rd *reader) addUncommitted(ctx context.Context, r *dispatch.Query, memory *share) error {
+func (rd *reader) addUncommitted(ctx context.Context, r *dispatch.Query, memory *mysql.Share) error {
 	for i := range r.Statement.Tables {
 		ref := &r.Statement.Tables[i]
 		if !ref.Uncommitted {
@@ -124,7 +124,7 @@ func (rd *reader) addUncommitted(ctx context.Context, r *dispatch.Query, memory 
 			rows, err = rows.Project(ref.Table.Stored(), ref.Stored())
 		}
 		if err == nil {
-			err = memory.take(rows.Bytes())
+			err = memory.Take(rows.Bytes())
 		}
 		if err != nil {
 			return err
@@ -137,43 +137,15 @@ func (rd *reader) addUncommitted(ctx context.Context, r *dispatch.Query, memory 
 	return nil
 }
 
-// share is the part of the budget that a statement has taken for rows. Its owner calls release.
-type share struct {
-	budget *mysql.Budget
-	taken  int
-}
-
-func (s *share) take(n int) error {
-	err := s.budget.Take(n)
-	if err == nil {
-		s.taken += n
-	}
-	return err
-}
-
-// resize takes or gives back memory, so that the share has n bytes.
-func (s *share) resize(n int) error {
-	if n > s.taken {
-		return s.take(n - s.taken)
-	}
-	if n < s.taken {
-		s.budget.Give(s.taken - n)
-		s.taken = n
-	}
-	return nil
-}
-
-func (s *share) release() { _ = s.resize(0) } // giving back never fails
-
 // rowBuffer keeps a result in memory, or fails with change.ErrTooLarge.
 type rowBuffer struct {
-	share
+	mysql.Share
 	maxRows, maxBytes int
 	rows              *block.Block
 }
 
 func (rd *reader) newBuffer(maxRows, maxBytes int) *rowBuffer {
-	return &rowBuffer{share: share{budget: rd.budget}, maxRows: maxRows, maxBytes: maxBytes}
+	return &rowBuffer{Share: mysql.Share{Budget: rd.budget}, maxRows: maxRows, maxBytes: maxBytes}
 }
 
 func (k *rowBuffer) sink() dispatch.Sink { return dispatch.Sink{Columns: k.columns, Block: k.block} }
@@ -184,10 +156,10 @@ func (k *rowBuffer) columns(cols []value.Column) error {
 }
 
 func (k *rowBuffer) block(b *block.Block) error {
-	if k.rows.Rows()+b.Rows() > k.maxRows || k.taken+b.Bytes() > k.maxBytes {
+	if k.rows.Rows()+b.Rows() > k.maxRows || k.Taken()+b.Bytes() > k.maxBytes {
 		return change.ErrTooLarge
 	}
-	if err := k.take(b.Bytes()); err != nil {
+	if err := k.Take(b.Bytes()); err != nil {
 		return err
 	}
 	k.rows.AppendBlock(b)

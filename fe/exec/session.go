@@ -27,7 +27,7 @@ type Session struct {
 	out   output
 	locks locks.Owner
 	// variables is the memory of the texts in vars.
-	variables share
+	variables mysql.Share
 	// expired says that the user has logged in with an expired password, and has no new one yet.
 	expired bool
 	// trimsStatements says that the client removes the line break at the end of a statement.
@@ -48,14 +48,14 @@ func (s *Server) Connect(_ context.Context, info *mysql.ConnInfo) (mysql.Session
 	cl := s.newCaller("", host)
 	cl.vars.ConnID = info.ID
 	cl.vars.SetLoginCollation(info.Charset)
-	se := &Session{caller: cl, addr: info.RemoteAddr, out: output{user: cl.user}, locks: s.Locks.NewOwner(info.ID), variables: share{budget: info.Budget}}
+	se := &Session{caller: cl, addr: info.RemoteAddr, out: output{user: cl.user}, locks: s.Locks.NewOwner(info.ID), variables: mysql.Share{Budget: info.Budget}}
 	ld := &loader{caller: cl, written: s.Dispatch.NewOwnWrites()}
 	tx := &transactions{caller: cl, loader: ld, budget: info.Budget}
 	tl := &translator{caller: cl, changes: tx.changes}
 	rd := &reader{caller: cl, translator: tl, txns: tx, written: ld.written, budget: info.Budget}
 	ev := &evaluator{caller: cl, translator: tl, reader: rd, locks: &se.locks, untilGone: se.out.UntilGone}
 	points := &pointReader{caller: cl, translator: tl, reader: rd, txns: tx}
-	se.translator, se.evaluator, se.txns, se.views = tl, ev, tx, &viewEditor{caller: cl, translator: tl, memory: share{budget: info.Budget}}
+	se.translator, se.evaluator, se.txns, se.views = tl, ev, tx, &viewEditor{caller: cl, translator: tl, memory: mysql.Share{Budget: info.Budget}}
 	se.selects = &selector{caller: cl, translator: tl, reader: rd, evaluator: ev, txns: tx, points: points}
 	se.updates = &updater{caller: cl, translator: tl, reader: rd, loader: ld, txns: tx, countsMatched: info.FoundRows}
 	se.inserts = &inserter{caller: cl, translator: tl, reader: rd, loader: ld, txns: tx, updates: se.updates, evaluator: ev, addr: info.RemoteAddr}
@@ -111,8 +111,8 @@ func (s *Session) Reset(context.Context) error {
 	s.translator.foundRows, s.translator.rowCount, s.views.waiting = 0, 0, nil
 	s.inserts.batch = splitBatch{}
 	s.vars.Reset(s.srv.Catalog.Globals())
-	s.variables.release()
-	s.views.memory.release()
+	s.variables.Release()
+	s.views.memory.Release()
 	return nil
 }
 
@@ -147,8 +147,8 @@ func (s *Session) QueryTimeout() time.Duration {
 func (s *Session) Close() {
 	s.txns.end()
 	s.locks.ReleaseAll()
-	s.variables.release()
-	s.views.memory.release()
+	s.variables.Release()
+	s.views.memory.Release()
 	s.inserts.deadline.drop()
 	s.selects.points.deadline.drop()
 }

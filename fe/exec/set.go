@@ -50,7 +50,7 @@ const freeVariableBytes = 16 << 10
 
 // holdVariables makes the session's share of the memory for statements fit its variables, and more bytes.
 func (s *Session) holdVariables(more int) error {
-	return s.variables.resize(max(0, s.vars.TextBytes()+more-freeVariableBytes))
+	return s.variables.Resize(max(0, s.vars.TextBytes()+more-freeVariableBytes))
 }
 
 func (s *Session) setItem(ctx context.Context, item ddl.SetItem) error {

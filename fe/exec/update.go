@@ -10,6 +10,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/change"
 	"dorisgo/fe/dispatch"
+	"dorisgo/fe/mysql"
 	"dorisgo/meta"
 	"dorisgo/query/duck"
 	"dorisgo/sql/logical"
@@ -252,8 +253,8 @@ func (up *updater) withLease(ctx context.Context, u *boundUpdate, tr *translate.
 
 // findRows runs tr, the translation of u.Query, and returns the change of the rows that it finds.
 func (up *updater) findRows(ctx context.Context, id [16]byte, u *boundUpdate, tr *translate.Translated, out *rowBuffer, from change.Reader) (_ *change.Step, err error) {
-	out.share = share{budget: out.budget} // a lease may run its work again
-	defer out.release()
+	out.Share = mysql.Share{Budget: out.Budget} // a lease may run its work again
+	defer out.Release()
 	step := up.findInRange(ctx, u)
 	if step == nil {
 		err = up.reader.read(ctx, id, tr, out.sink())

@@ -8,6 +8,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/fe/access"
 	"dorisgo/fe/admin"
+	"dorisgo/fe/mysql"
 	"dorisgo/meta"
 	"dorisgo/sql/ddl"
 	"dorisgo/sql/syntax"
@@ -22,7 +23,7 @@ type viewEditor struct {
 	// waiting are the views of a dump that could not be created yet.
 	waiting []waitingView
 	// memory has room for the texts in waiting.
-	memory share
+	memory mysql.Share
 }
 
 // put runs CREATE VIEW and ALTER VIEW.
@@ -174,7 +175,7 @@ func (ve *viewEditor) leaveOut(st *ddl.PutView, why error) {
 	if st.Mode != meta.CreateView || len(ve.waiting) >= maxWaitingViews || size > maxWaitingViewBytes {
 		return
 	}
-	if err := ve.memory.resize(size); err == nil {
+	if err := ve.memory.Resize(size); err == nil {
 		ve.waiting = append(ve.waiting, waitingView{st, ve.vars.DB})
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/flight"
 
 	"dorisgo/doriserr"
+	"dorisgo/fe/mysql"
 	loadarrow "dorisgo/load/arrow"
 	"dorisgo/sql/insert"
 	"dorisgo/sql/token"
@@ -183,16 +184,15 @@ func (b *binder) binding() *binding {
 
 // readParameters reads a stream to its end. What it has made of it so far counts against the budget.
 func (s *session) readParameters(p *prepared, m *flight.FlightData, stream flight.DataStreamReader) (_ *binding, err error) {
-	b, budget, held := newBinder(&p.template, s.state.Load()), s.budget(), 0
-	defer func() { budget.Give(held) }()
+	b, memory := newBinder(&p.template, s.state.Load()), mysql.Share{Budget: s.budget()}
+	defer memory.Release()
 	for ; err == nil; m, err = stream.Recv() {
 		if err := b.add(m); err != nil {
 			return nil, err
 		}
-		if err := budget.Take(len(b.text) - held); err != nil {
+		if err := memory.Resize(len(b.text)); err != nil {
 			return nil, err
 		}
-		held = len(b.text)
 	}
 	switch {
 	case !errors.Is(err, io.EOF):

@@ -129,8 +129,8 @@ func (s *Server) serveCall(srv any, stream grpc.ServerStream, handle grpc.Stream
 	if err != nil {
 		return err
 	}
-	c := &call{ServerStream: stream, ctx: context.WithValue(stream.Context(), callerKey{}, who), srv: s}
-	defer c.release()
+	c := &call{ServerStream: stream, ctx: context.WithValue(stream.Context(), callerKey{}, who), srv: s, last: mysql.Share{Budget: s.opt.Sessions.Budget()}}
+	defer c.last.Release()
 	return handle(srv, c)
 }
 
@@ -139,8 +139,8 @@ type call struct {
 	grpc.ServerStream
 	ctx context.Context
 	srv *Server
-	// held is what its last message has taken from the budget.
-	held int
+	// last is the memory of its last message.
+	last mysql.Share
 }
 
 // Context implements grpc.ServerStream.
@@ -148,24 +148,14 @@ func (c *call) Context() context.Context { return c.ctx }
 
 // RecvMsg implements grpc.ServerStream.
 func (c *call) RecvMsg(m any) error {
-	c.release()
+	c.last.Release()
 	if err := c.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
-	size := proto.Size(m.(proto.Message))
-	if size <= freeBytes {
-		return nil
+	if size := proto.Size(m.(proto.Message)); size > freeBytes {
+		return c.last.Take(size)
 	}
-	err := c.srv.opt.Sessions.Budget().Take(size)
-	if err == nil {
-		c.held = size
-	}
-	return err
-}
-
-func (c *call) release() {
-	c.srv.opt.Sessions.Budget().Give(c.held)
-	c.held = 0
+	return nil
 }
 
 // SendMsg implements grpc.ServerStream.

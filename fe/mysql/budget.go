@@ -64,3 +64,36 @@ func (b *Budget) Give(n int) {
 		b.whole.Give(n)
 	}
 }
+
+// Share is what one owner, such as a statement, has taken from a Budget. The owner calls Release.
+type Share struct {
+	Budget *Budget
+	taken  int
+}
+
+// Taken is the size of the share.
+func (s *Share) Taken() int { return s.taken }
+
+// Take adds n bytes to the share, or says why it cannot.
+func (s *Share) Take(n int) error {
+	err := s.Budget.Take(n)
+	if err == nil {
+		s.taken += n
+	}
+	return err
+}
+
+// Resize takes or gives back memory, so that the share has n bytes.
+func (s *Share) Resize(n int) error {
+	if n > s.taken {
+		return s.Take(n - s.taken)
+	}
+	if n < s.taken {
+		s.Budget.Give(s.taken - n)
+		s.taken = n
+	}
+	return nil
+}
+
+// Release gives everything back.
+func (s *Share) Release() { _ = s.Resize(0) } // giving back never fails

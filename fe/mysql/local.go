@@ -35,7 +35,7 @@ type Local struct {
 	ctx  context.Context
 	stop func() bool
 	// held is what it has taken from the budget.
-	held int
+	held Share
 }
 
 // CheckTransport refuses a transport that is weaker than what MySQL clients must use.
@@ -72,7 +72,7 @@ func (s *Server) Open(ctx context.Context, who Login) (*Local, error) {
 		c.cancel()
 		return nil, doriserr.New(doriserr.Stopping, "this frontend is stopping")
 	}
-	l := &Local{c: c, ctx: c.ctx, stop: context.AfterFunc(ctx, c.close)}
+	l := &Local{c: c, ctx: c.ctx, stop: context.AfterFunc(ctx, c.close), held: Share{Budget: c.w.budget}}
 	if err := l.logIn(ctx, who); err != nil {
 		l.Close()
 		return nil, err
@@ -208,13 +208,7 @@ func (okOnly) OK(result.OK) error { return nil }
 func (l *Local) Budget() *Budget { return l.c.w.budget }
 
 // Hold counts n bytes against the memory of all statements, until Close.
-func (l *Local) Hold(n int) error {
-	err := l.c.w.budget.Take(n)
-	if err == nil {
-		l.held += n
-	}
-	return err
-}
+func (l *Local) Hold(n int) error { return l.held.Take(n) }
 
 // ReadPacket reads a request to its end, within the limits of a command on the wire.
 func (l *Local) ReadPacket(r io.Reader) ([]byte, error) {
@@ -246,6 +240,6 @@ func (l *Local) InTransaction() bool { return l.c.session.Status().InTransaction
 // Close ends the session.
 func (l *Local) Close() {
 	l.stop()
-	l.c.w.budget.Give(l.held)
+	l.held.Release()
 	l.c.server.remove(l.c)
 }
