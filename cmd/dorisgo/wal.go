@@ -33,7 +33,7 @@ type inspections []*wal.Inspection
 func (all inspections) WriteText(w io.Writer) {
 	for _, i := range all {
 		fmt.Fprintln(w, i.File)
-		_ = i.WriteText(w) // only w could fail it
+		i.WriteText(w)
 	}
 }
 

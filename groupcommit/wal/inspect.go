@@ -3,7 +3,6 @@ package wal
 import (
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -104,44 +103,41 @@ func inspectHeader(h *Header) *InspectedHeader {
 }
 
 // WriteText writes a line for each part of the file.
-func (i *Inspection) WriteText(w io.Writer) error {
-	var b strings.Builder
+func (i *Inspection) WriteText(w io.Writer) {
 	if h := i.Header; h != nil {
-		h.writeText(&b)
+		h.writeText(w)
 	}
 	for n, f := range i.Frames {
-		fmt.Fprintf(&b, "frame %d, ends at %d\n", n+1, f.End)
+		fmt.Fprintf(w, "frame %d, ends at %d\n", n+1, f.End)
 		for _, l := range f.Loads {
-			fmt.Fprintf(&b, "  record %s rows %d bytes %d\n", l.RequestID, l.Rows, l.Bytes)
+			fmt.Fprintf(w, "  record %s rows %d bytes %d\n", l.RequestID, l.Rows, l.Bytes)
 		}
 	}
 	if i.Problem == "" {
-		fmt.Fprintf(&b, "end at %d\n", i.End)
+		fmt.Fprintf(w, "end at %d\n", i.End)
 	} else {
-		fmt.Fprintln(&b, i.Problem)
+		fmt.Fprintln(w, i.Problem)
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }
 
-func (h *InspectedHeader) writeText(b *strings.Builder) {
-	fmt.Fprintf(b, "wal file, format %d\n", h.Version)
-	fmt.Fprintf(b, "  cluster %s meta_epoch %d\n", h.ClusterID, h.MetaEpoch)
-	fmt.Fprintf(b, "  backend %d uuid %s\n", h.BackendID, h.BackendUUID)
+func (h *InspectedHeader) writeText(w io.Writer) {
+	fmt.Fprintf(w, "wal file, format %d\n", h.Version)
+	fmt.Fprintf(w, "  cluster %s meta_epoch %d\n", h.ClusterID, h.MetaEpoch)
+	fmt.Fprintf(w, "  backend %d uuid %s\n", h.BackendID, h.BackendUUID)
 	if h.TxnID != nil {
-		fmt.Fprintf(b, "  txn %d label %s owner_epoch %d\n", *h.TxnID, h.Label, *h.OwnerEpoch)
+		fmt.Fprintf(w, "  txn %d label %s owner_epoch %d\n", *h.TxnID, h.Label, *h.OwnerEpoch)
 	} else {
-		fmt.Fprintf(b, "  label %s\n", h.Label)
+		fmt.Fprintf(w, "  label %s\n", h.Label)
 	}
-	fmt.Fprintf(b, "  db %d table %d table_epoch %d schema_version %d ordered %t\n", h.DBID, h.TableID, h.TableEpoch, h.SchemaVersion, h.Ordered)
+	fmt.Fprintf(w, "  db %d table %d table_epoch %d schema_version %d ordered %t\n", h.DBID, h.TableID, h.TableEpoch, h.SchemaVersion, h.Ordered)
 	for _, c := range h.Columns {
 		null := "NOT NULL"
 		if c.Nullable {
 			null = "NULL"
 		}
-		fmt.Fprintf(b, "  column %d %s %s %s\n", c.UniqueID, c.Name, c.Type, null)
+		fmt.Fprintf(w, "  column %d %s %s %s\n", c.UniqueID, c.Name, c.Type, null)
 	}
 	for _, f := range h.Facts {
-		fmt.Fprintf(b, "  fact %s=%q\n", f.Name, f.Value)
+		fmt.Fprintf(w, "  fact %s=%q\n", f.Name, f.Value)
 	}
 }

@@ -54,7 +54,8 @@ func TestGoldenFile(t *testing.T) {
 		writeFile(t, fs, "/f", data)
 		var text strings.Builder
 		found, err := Inspect(fs, "/f")
-		if err := errors.Join(err, found.WriteText(&text)); err != nil {
+		found.WriteText(&text)
+		if err != nil {
 			t.Fatal(err)
 		}
 		golden(t, name+".txt", []byte(text.String()))
