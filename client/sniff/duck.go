@@ -116,11 +116,7 @@ func (f *File) readParquet(ctx context.Context, use func(*duck.ForeignFile, *duc
 		return err
 	}
 	file.Scratch = scratch
-	all := make([]int, len(file.Columns()))
-	for i := range all {
-		all[i] = i
-	}
-	result, err := file.ReadAs(ctx, all, nil)
+	result, err := file.ReadAs(ctx, block.ColumnNumbers(len(file.Columns())), nil)
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"dorisgo/doriserr"
 	"dorisgo/sql/insert"
 	"dorisgo/sql/token"
+	"dorisgo/value"
 )
 
 // Bind has p read the parameters from the first one on.
@@ -75,11 +76,9 @@ func appendLiteral(b []byte, t insert.ParamType, p []byte, noBackslash bool) ([]
 	switch t.Type {
 	case proto.MYSQL_TYPE_NULL:
 		return append(b, "NULL"...), nil
-	case proto.MYSQL_TYPE_FLOAT:
-		// With the digits of a DOUBLE, as which it is compared: 36.6 would equal no stored FLOAT.
-		return appendFloat(b, float64(math.Float32frombits(binary.LittleEndian.Uint32(p))))
-	case proto.MYSQL_TYPE_DOUBLE:
-		return appendFloat(b, math.Float64frombits(binary.LittleEndian.Uint64(p)))
+	case proto.MYSQL_TYPE_FLOAT, proto.MYSQL_TYPE_DOUBLE:
+		// A FLOAT has the digits of a DOUBLE, as which it is compared: 36.6 would equal no stored FLOAT.
+		return appendFloat(b, value.Float64FromBytes(p))
 	case proto.MYSQL_TYPE_DECIMAL, proto.MYSQL_TYPE_NEWDECIMAL:
 		if decimalText(p) {
 			return append(b, p...), nil

@@ -7,6 +7,7 @@ import (
 
 	"dorisgo/doriserr"
 	"dorisgo/sql/token"
+	"dorisgo/value"
 )
 
 // Parameters reads the messages in which a Flight SQL client binds parameters, and gives their
@@ -77,10 +78,7 @@ func (r *Parameters) AppendLiteral(dst []byte, row int64, column int) ([]byte, e
 	case boolean, integer, unsignedInteger, decimal:
 		return append(dst, r.p.scalar(f, row)...), nil
 	case float:
-		v := math.Float64frombits(unsigned(f.raw(row)))
-		if f.width == 4 {
-			v = float64(math.Float32frombits(uint32(unsigned(f.raw(row))))) // FLOAT columns are compared as doubles
-		}
+		v := value.Float64FromBytes(f.raw(row)) // FLOAT columns are compared as doubles
 		if !math.IsNaN(v) && !math.IsInf(v, 0) {
 			return strconv.AppendFloat(dst, v, 'e', -1, 64), nil
 		}

@@ -38,7 +38,7 @@ func (f *Feed) Blocks(ctx context.Context, columns int) iter.Seq2[*block.Block, 
 		if f == nil {
 			return
 		}
-		r := f.Open(firstNumbers(columns))
+		r := f.Open(block.ColumnNumbers(columns))
 		defer r.Close()
 		for unit := range f.Units {
 			b, err := r.Read(ctx, unit)
@@ -50,14 +50,6 @@ func (f *Feed) Blocks(ctx context.Context, columns int) iter.Seq2[*block.Block, 
 			}
 		}
 	}
-}
-
-func firstNumbers(n int) []int {
-	numbers := make([]int, n)
-	for i := range numbers {
-		numbers[i] = i
-	}
-	return numbers
 }
 
 // fedRows estimates the rows of Blocks and Feed.

@@ -39,7 +39,7 @@ func (d *Decoder) convertParam(c *block.Column, t ParamType, b []byte) error {
 			}
 		}
 	case t.Type == typeDouble, t.Type == typeFloat:
-		if d.appendFloat(c, floatParam(t.Type, b)) {
+		if d.appendFloat(c, value.Float64FromBytes(b)) {
 			return nil
 		}
 	case t.Type == typeDate, t.Type == typeDateTime, t.Type == typeTimestamp:
@@ -103,37 +103,20 @@ func isIntegerType(t byte) bool {
 // integerParam is the value of an integer parameter. An unsigned one of 2^63
 // or more comes out negative.
 func integerParam(t ParamType, b []byte) int64 {
-	switch {
-	case t.Type == typeTiny && t.Unsigned:
-		return int64(b[0])
-	case t.Type == typeTiny:
-		return int64(int8(b[0]))
-	case len(b) == 2 && (t.Unsigned || t.Type == typeYear):
-		return int64(binary.LittleEndian.Uint16(b))
-	case len(b) == 2:
-		return int64(int16(binary.LittleEndian.Uint16(b)))
-	case len(b) == 4 && t.Unsigned:
-		return int64(binary.LittleEndian.Uint32(b))
-	case len(b) == 4:
-		return int64(int32(binary.LittleEndian.Uint32(b)))
+	v := value.Int64FromBytes(b)
+	if len(b) < 8 && (t.Unsigned || t.Type == typeYear) {
+		return v & (1<<(8*len(b)) - 1)
 	}
-	return int64(binary.LittleEndian.Uint64(b))
-}
-
-func floatParam(t byte, b []byte) float64 {
-	if t == typeFloat {
-		return float64(math.Float32frombits(binary.LittleEndian.Uint32(b)))
-	}
-	return math.Float64frombits(binary.LittleEndian.Uint64(b))
+	return v
 }
 
 // AppendParam appends the text of a parameter from Params.Next that is not NULL.
 func AppendParam(dst []byte, t ParamType, b []byte) []byte {
 	switch t.Type {
 	case typeFloat:
-		return value.AppendFloat(dst, floatParam(t.Type, b), value.Float)
+		return value.AppendFloat(dst, value.Float64FromBytes(b), value.Float)
 	case typeDouble:
-		return value.AppendFloat(dst, floatParam(t.Type, b), value.Double)
+		return value.AppendFloat(dst, value.Float64FromBytes(b), value.Double)
 	case typeDate, typeDateTime, typeTimestamp:
 		return appendDateParam(dst, t.Type, b)
 	case typeTime:

@@ -113,7 +113,7 @@ func (d *Decoder) resolve(e syntax.Expr) (eval.Value, bool) {
 	case isIntegerType(t.Type):
 		return eval.Literal(largeint, string(AppendParam(nil, t, b)))
 	case t.Type == typeFloat, t.Type == typeDouble:
-		return eval.Double(floatParam(t.Type, b)), true
+		return eval.Double(value.Float64FromBytes(b)), true
 	default:
 		return eval.Text(string(AppendParam(nil, t, b))), true
 	}

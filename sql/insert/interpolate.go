@@ -34,7 +34,7 @@ func appendLiteral(dst []byte, t ParamType, b []byte, noBackslash bool) ([]byte,
 	case isIntegerType(t.Type):
 		return appendNumberText(dst, AppendParam(nil, t, b)), nil
 	case t.Type == typeFloat, t.Type == typeDouble:
-		v := floatParam(t.Type, b)
+		v := value.Float64FromBytes(b)
 		if v-v != 0 {
 			return nil, doriserr.New(doriserr.OutOfRange, "a parameter is not a finite number")
 		}
