@@ -11,7 +11,7 @@ type utf8Check struct {
 }
 
 func (u *utf8Check) write(p []byte) {
-	if utf8.FullRune(u.rest) { // no further byte can mend it
+	if utf8.FullRune(u.rest) { // no further byte can make it valid
 		return
 	}
 	if len(u.rest) > 0 {
