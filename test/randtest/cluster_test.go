@@ -127,9 +127,10 @@ func (c *cluster) strategies(p *plan.Plan) map[string]bool {
 	out := map[string]bool{}
 	note := func(name string, does bool) { out[name] = out[name] || does }
 	keys := filter(p.Request.Shared, func(s *bepb.SharedQuery) bool { return strings.HasPrefix(s.Name, "__k") })
+	explained := strings.Join(p.Explain(nil), "\n")
 	note("semi-join by keys", len(keys) > 0)
-	note("runtime filter", strings.Contains(p.String(), "RUNTIME FILTER"))
-	note("range join", strings.Contains(p.String(), "RANGE_JOIN"))
+	note("runtime filter", strings.Contains(explained, "RUNTIME FILTER"))
+	note("range join", strings.Contains(explained, "RANGE_JOIN"))
 	note("shared subquery", len(p.Request.Shared) > len(keys))
 	for _, t := range p.Request.Tables {
 		first, tablets := &bepb.QueryRequest{}, len(t.Tablets)
