@@ -18,10 +18,10 @@ func (s *CancelLoad) about() (string, TableName)     { return "CANCEL LOAD", Tab
 func (s *Use) about() (string, TableName)            { return "USE", TableName{DB: s.Database} }
 
 func (s *SetViewTTL) about() (string, TableName)      { return "ALTER VIEW", s.Name }
-func (s *CreateTable) about() (string, TableName)     { return "CREATE TABLE", s.Name }
+func (c *CreateTable) about() (string, TableName)     { return "CREATE TABLE", c.Name }
 func (s *DropTable) about() (string, TableName)       { return "DROP TABLE", s.Name }
 func (s *CreateTableLike) about() (string, TableName) { return "CREATE TABLE", s.Name }
-func (s *CreateTableAs) about() (string, TableName)   { return "CREATE TABLE", s.Table.Name }
+func (c *CreateTableAs) about() (string, TableName)   { return "CREATE TABLE", c.Table.Name }
 func (s *LoadData) about() (string, TableName)        { return "INSERT", s.Name }
 func (s *RefreshView) about() (string, TableName)     { return "DESCRIBE", s.Name }
 func (s *DropView) about() (string, TableName)        { return "DROP VIEW", s.Name }
@@ -29,7 +29,7 @@ func (s *TruncateTable) about() (string, TableName)   { return "TRUNCATE TABLE",
 func (s *Tuning) about() (string, TableName)          { return s.kind, s.Name }
 func (s *Describe) about() (string, TableName)        { return "DESCRIBE", s.Name }
 
-func (s *AddPartitions) about() (string, TableName)      { return "ALTER TABLE", s.Name }
+func (a *AddPartitions) about() (string, TableName)      { return "ALTER TABLE", a.Name }
 func (s *DropPartitions) about() (string, TableName)     { return "ALTER TABLE", s.Name }
 func (s *ReplacePartitions) about() (string, TableName)  { return "ALTER TABLE", s.Name }
 func (s *ReplaceTable) about() (string, TableName)       { return "ALTER TABLE", s.Name }
@@ -39,7 +39,7 @@ func (s *RenameTables) about() (string, TableName)       { return "ALTER TABLE",
 func (s *BuildIndex) about() (string, TableName)         { return "ALTER TABLE", s.Name }
 func (s *CancelBuildIndex) about() (string, TableName)   { return "ALTER TABLE", s.Name }
 func (s *CancelAlter) about() (string, TableName)        { return "ALTER TABLE", s.Name }
-func (s *AlterTable) about() (string, TableName)         { return "ALTER TABLE", s.Name }
+func (a *AlterTable) about() (string, TableName)         { return "ALTER TABLE", a.Name }
 func (s *AlterTableKeys) about() (string, TableName)     { return "ALTER TABLE", s.Name }
 
 func (*DescribeFunction) about() (string, TableName)   { return "DESCRIBE FUNCTION", cluster }
