@@ -51,33 +51,40 @@ type place struct {
 // Open reads the footer of a file of size bytes. cols are the columns that it was written with;
 // any others that it has cannot be read.
 func Open(in io.ReaderAt, size int64, cols []value.Column) (*Reader, error) {
-	r := &Reader{file: in, cols: cols}
-	p, end, err := readFooter(in, size)
+	r, _, err := openChunks(in, size, cols)
 	if err != nil {
 		return nil, err
 	}
-	// The footers of other programs have fields of other shapes, and need not be decoded.
-	if !bytes.Contains(p, []byte(createdBy)) {
-		return nil, ErrForeign
-	}
-	if err := decodeStruct(p, &r.footer); err != nil {
-		return nil, errors.Join(ErrForeign, err)
-	}
 	f := &r.footer
-	if f.CreatedBy != createdBy || len(f.Entries) < 2 || f.Entries[0].Key != sortKeyEntry || f.Entries[1].Key != groupsEntry {
+	if len(f.Entries) < 2 || f.Entries[0].Key != sortKeyEntry || f.Entries[1].Key != groupsEntry {
 		return nil, ErrForeign
 	}
-	if r.groups, err = decodeGroups(f.Entries[1].Value, f.Groups); err != nil {
-		return nil, err
-	}
-	r.sortKey, r.footerAt, r.size = f.Entries[0].Value, end, size
-	r.findPaths()
 	for _, e := range f.Entries[2:] {
 		if e.Key == filtersEntry {
-			r.filters = decodeFilters(e.Value, f.Groups, end)
+			r.filters = decodeFilters(e.Value, f.Groups, r.footerAt)
 		}
 	}
-	return r, errors.Join(r.findColumns(), r.check(end))
+	r.sortKey = f.Entries[0].Value
+	r.groups, err = decodeGroups(f.Entries[1].Value, f.Groups)
+	return r, err
+}
+
+// openChunks is Open without the footer's entries, which WriteDefaults leaves out. It also returns the footer's bytes.
+func openChunks(in io.ReaderAt, size int64, cols []value.Column) (*Reader, []byte, error) {
+	p, end, err := readFooter(in, size)
+	if err != nil {
+		return nil, nil, err
+	}
+	// The footers of other programs have fields of other shapes, and need not be decoded.
+	if !bytes.Contains(p, []byte(createdBy)) {
+		return nil, nil, ErrForeign
+	}
+	r := &Reader{file: in, cols: cols, footerAt: end, size: size}
+	if err := decodeStruct(p, &r.footer); err != nil || r.footer.CreatedBy != createdBy {
+		return nil, nil, errors.Join(ErrForeign, err)
+	}
+	r.findPaths()
+	return r, p, errors.Join(r.findColumns(), r.check(end))
 }
 
 // readFooter returns the bytes of the footer, and where they begin.

@@ -64,16 +64,12 @@ func ReadLayout(in io.ReaderAt, size int64) (l Layout, _ error) {
 
 // Summarize reads the footer of a file of size bytes. cols are among those that it was written with.
 func Summarize(in io.ReaderAt, size int64, cols []value.Column) (Summary, error) {
-	r, err := Open(in, size, cols)
-	if err != nil {
-		return Summary{}, err
-	}
-	p, start, err := readFooter(in, size)
+	r, p, err := openChunks(in, size, cols)
 	if err != nil {
 		return Summary{}, err
 	}
 	s := Summary{Rows: r.footer.Rows}
-	if s.Patches, err = findPatches(p, start, cols); err != nil {
+	if s.Patches, err = findPatches(p, r.footerAt, cols); err != nil {
 		return Summary{}, corrupt("its footer is unreadable: %v", err)
 	}
 	for _, g := range r.footer.Groups {
