@@ -107,6 +107,8 @@ func (f *ForeignFile) ReadValues(ctx context.Context, columns []int, wanted []va
 			return fmt.Sprintf("CASE WHEN len(%[1]s) > %d THEN error('a list has more than %[2]d elements') ELSE %[1]s END", quoteIdent(c.name), maxListLength)
 		case t.Kind == value.Invalid, t.IsVar(), own.IsVar():
 			return c.text()
+		case own.Kind == value.Float && (t.Kind == value.Date || t.Kind == value.DateTime):
+			return c.text() // which has the digits of 20240228, where a FLOAT's own text has an exponent
 		case own.Kind == value.DateTime:
 			q.Types[i] = own
 			return c.timestamp()
