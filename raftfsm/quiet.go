@@ -69,7 +69,7 @@ func (q *agreements) note(id raft.ServerID, m *raft.AppendEntriesRequest, accept
 	}
 }
 
-// isHeartbeat reports whether a message is a heartbeat, as raft tells them apart.
+// isHeartbeat reports whether a message is a heartbeat, by the same fields that the raft library checks.
 func isHeartbeat(m *raft.AppendEntriesRequest) bool {
 	return m.PrevLogEntry == 0 && m.PrevLogTerm == 0 && len(m.Entries) == 0 && m.LeaderCommitIndex == 0
 }

@@ -285,7 +285,8 @@ func TestUnreadableFileAtAStart(t *testing.T) {
 			return err == nil && info.Size() == int64(len(was)) && badSector(path, 0)(op)
 		})
 		c.start()
-		if c.judge(); !c.Roots()[0].Repaired() {
+		c.judge()
+		if !c.Roots()[0].Repaired() {
 			t.Errorf("%s: no loss is reported", path)
 		}
 		c.stop()

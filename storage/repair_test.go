@@ -189,7 +189,8 @@ func TestDamagedPebble(t *testing.T) {
 					if n := c.parquet("/r1"); n < files && repaired {
 						t.Errorf("%d of %d Parquet files are kept", n, files)
 					}
-					if c.start(); c.Roots()[0].Repaired() {
+					c.start()
+					if c.Roots()[0].Repaired() {
 						t.Error("the next start repairs again")
 					}
 					c.stop()

@@ -55,7 +55,10 @@ func (s *Server) Connect(_ context.Context, info *mysql.ConnInfo) (mysql.Session
 	rd := &reader{caller: cl, translator: tl, txns: tx, written: ld.written, budget: info.Budget}
 	ev := &evaluator{caller: cl, translator: tl, reader: rd, locks: &se.locks, untilGone: se.out.UntilGone}
 	points := &pointReader{caller: cl, translator: tl, reader: rd, txns: tx}
-	se.translator, se.evaluator, se.txns, se.views = tl, ev, tx, &viewEditor{caller: cl, translator: tl, memory: mysql.Share{Budget: info.Budget}}
+	se.translator = tl
+	se.evaluator = ev
+	se.txns = tx
+	se.views = &viewEditor{caller: cl, translator: tl, memory: mysql.Share{Budget: info.Budget}}
 	se.selects = &selector{caller: cl, translator: tl, reader: rd, evaluator: ev, txns: tx, points: points}
 	se.updates = &updater{caller: cl, translator: tl, reader: rd, loader: ld, txns: tx, countsMatched: info.FoundRows}
 	se.inserts = &inserter{caller: cl, translator: tl, reader: rd, loader: ld, txns: tx, updates: se.updates, evaluator: ev, addr: info.RemoteAddr}

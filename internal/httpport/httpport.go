@@ -41,7 +41,7 @@ func (p *Port) Accept() (net.Conn, error) {
 	return &conn{Conn: c, port: p, client: client, begun: p.Relayed}, nil
 }
 
-// Serve has a server of NewServer serve the port. That the server was closed is no error.
+// Serve runs s, which must come from NewServer, on the port. It returns nil once s is closed.
 func (p *Port) Serve(s *http.Server) error {
 	if err := s.Serve(p); !errors.Is(err, http.ErrServerClosed) {
 		return err
