@@ -109,7 +109,7 @@ func TestPrecedence(t *testing.T) {
 	c := DefaultFE()
 	warnings, err := c.Load(Source{
 		File: path,
-		Env:  []string{"DORISGO_HTTP_PORT=20", "DORISGO_RPC_PORT=30", "HOME=/h", "DORISGO_PORT=tcp://10.0.0.1:80"},
+		Env:  []string{"DORISGO_HTTP_PORT=20", "DORISGO_RPC_PORT=30", "HOME=/h", "NOTHING=", "DORISGO_PORT=tcp://10.0.0.1:80"},
 		Sets: []string{"rpc_port = 300"},
 	})
 	if err != nil {
@@ -127,9 +127,19 @@ func TestPrecedence(t *testing.T) {
 		}
 	}
 	all := strings.Join(warnings, "\n")
-	for _, want := range []string{"NOTHING", "JAVA_OPTS", "in line 5"} {
+	for _, want := range []string{"JAVA_OPTS", "in line 5"} {
 		if !strings.Contains(all, want) {
 			t.Errorf("no warning of %s in:\n%s", want, all)
+		}
+	}
+}
+
+// An empty text in the variable's place would turn off a check, or name another directory.
+func TestAnUnsetVariableIsRefused(t *testing.T) {
+	for _, line := range []string{"peer_tls_ca = ${X}", "cluster_token = ${X}", "storage_root_path = ${X}/be", "user_files_secure_path = ${X}/"} {
+		_, errs := DefaultBE().loadFile("be.conf", line, nil, nil)
+		if err := errors.Join(errs...); err == nil || !strings.Contains(err.Error(), `be.conf:1: environment variable "X" is not set`) {
+			t.Errorf("%s: %v", line, err)
 		}
 	}
 }

@@ -138,7 +138,7 @@ func (k *Keys) loadFile(path, text string, env map[string]string, other *Keys) (
 			name := strings.TrimSuffix(strings.TrimPrefix(match, "${"), "}")
 			text, set := env[name]
 			if !set {
-				warn("environment variable %q is not set", name)
+				errs = append(errs, fmt.Errorf("%s:%d: environment variable %q is not set: set it, or take it out of the value", path, n, name))
 			}
 			return text
 		})

@@ -23,7 +23,7 @@ Set a key in the node's configuration file, ` + "`fe.conf`" + ` or ` + "`be.conf
     query_port = 9031
     meta_dir = ${HOME}/meta
 
-` + "`${NAME}`" + ` is replaced by that environment variable. Sizes are in bytes or end in K, M, G or T. One whose default is a percentage takes either form; for memory, that is a share of the machine's.
+` + "`${NAME}`" + ` is replaced by that environment variable, which must be set. Sizes are in bytes or end in K, M, G or T. One whose default is a percentage takes either form; for memory, that is a share of the machine's.
 An unknown key is ignored with a warning, but if it looks like a typo of a known key, the node does not start.
 
 An environment variable ` + "`DORISGO_<KEY>`" + `, such as ` + "`DORISGO_QUERY_PORT=9031`" + `, overrides the file. The flag ` + "`--set key=value`" + ` overrides both.
