@@ -608,10 +608,8 @@ func (n *Node) close() error {
 	n.cancel()
 	var errs []error
 	if n.Groups != nil {
-		ctx, cancel := context.WithCancel(context.Background())
-		cancel()
-		// Stop was called with its bound before; here it only ends what is left.
-		_ = n.Groups.Stop(ctx)
+		// Stop was called with its bound before; with a cancelled context it only ends what is left.
+		_ = n.Groups.Stop(n.ctx)
 	}
 	if n.flight != nil {
 		n.flight.Stop()

@@ -632,12 +632,10 @@ func (n *Node) close() error {
 	n.cancel()
 	var errs []error
 	if n.MySQL != nil {
-		ctx, cancel := context.WithCancel(context.Background())
-		cancel()
-		// The bounded stop came before; this one only closes what is left.
-		_ = n.MySQL.Stop(ctx)
+		// The bounded stop came before; with a cancelled context this one only closes what is left.
+		_ = n.MySQL.Stop(n.ctx)
 		if n.Flight != nil {
-			n.Flight.Stop(ctx)
+			n.Flight.Stop(n.ctx)
 		}
 		errs = append(errs, n.Exec.Close())
 	}

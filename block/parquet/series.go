@@ -35,10 +35,6 @@ func (t *tag) hasTexts(series []int32) bool {
 	return c.Type().IsVar() && !slices.ContainsFunc(series, func(one int32) bool { return c.IsNull(int(t.of[one])) })
 }
 
-func newSeriesSet(rows int) *seriesSet {
-	return &seriesSet{of: make([]int32, rows), first: []int32{0}}
-}
-
 // divide tells series apart by one more column, in which ids has each row's place in values. If most
 // rows have a value of their own, as with the id of a request, it returns nil. Otherwise it may change ids.
 func (s *seriesSet) divide(values *block.Block, ids []int32) *tag {

@@ -69,7 +69,7 @@ func (s *slice) write(key []int) error {
 
 // findSeries reads the columns that the order of the rows, and the sizes and bounds of row groups, depend on.
 func (s *slice) findSeries(key []int) (_ *seriesSet, err error) {
-	set := newSeriesSet(s.rows)
+	set := &seriesSet{of: make([]int32, s.rows), first: []int32{0}}
 	for i := 0; i < len(s.columns) && err == nil; i++ {
 		c, isTag := &s.columns[i], slices.Contains(key[:len(key)-1], i)
 		switch {

@@ -79,6 +79,7 @@ func (t title) firstRow() int {
 
 // firstOf is firstRow for the records of one separator.
 func (t title) firstOf(records []record, separator string, columns []column) int {
+	sameKind := func(a, b cell) bool { return a.empty() == b.empty() && kindOfText(a.text) == kindOfText(b.text) }
 	// lone is the first line of several cells that nothing shows to be a part of a title.
 	captioned, lone := slices.ContainsFunc(records, record.isCaption), 0
 	records = slices.DeleteFunc(records, func(r record) bool { return r.isLabel() || r.filled() == 0 })
@@ -147,10 +148,6 @@ func (r *record) namesValuesOf(row *record) bool {
 
 // maxPairs is how many lines such as "Author,Ann" a title may have.
 const maxPairs = 4
-
-func sameKind(a, b cell) bool {
-	return a.empty() == b.empty() && kindOfText(a.text) == kindOfText(b.text)
-}
 
 // isHeader reports whether a record has most of its names from the header below, or only usual ones.
 func (t title) isHeader(r *record) bool {

@@ -32,7 +32,8 @@ func (r *run) tally(ctx context.Context, s *bepb.Summary) error {
 	counters := make([]counter, min(1+r.openRows/tallyRows, runtime.GOMAXPROCS(0), maxReducers))
 	err = r.sideBySide(ctx, len(counters), func(i int) (err error) {
 		c := &counters[i]
-		*c = counter{key: int(s.Keys[0]), reader: r.Scan.NewReader(), groups: newTextNumbers(r.Scan.Columns[s.Keys[0]].Type), rows: block.New(value.Types(r.Scan.Columns))}
+		groups := textNumbers{block.NewColumn(r.Scan.Columns[s.Keys[0]].Type), make([]slot, 64)}
+		*c = counter{key: int(s.Keys[0]), reader: r.Scan.NewReader(), groups: groups, rows: block.New(value.Types(r.Scan.Columns))}
 		for err == nil && len(c.counts) <= fewGroups+r.openRows/groupRows && c.size() <= maxBytes/len(counters) {
 			n := int(taken.Add(1))
 			if n > len(units) {
@@ -140,10 +141,6 @@ type slot struct {
 }
 
 var textSeed = maphash.MakeSeed()
-
-func newTextNumbers(t value.Type) textNumbers {
-	return textNumbers{block.NewColumn(t), make([]slot, 64)}
-}
 
 // number gives a value of c the next number if it has none.
 func (t *textNumbers) number(c *block.Column, row int) int32 {
