@@ -13,7 +13,9 @@ import (
 	"dorisgo/internal/latest"
 	"dorisgo/internal/orphan"
 	"dorisgo/load"
+	"dorisgo/meta"
 	"dorisgo/rpc/fepb"
+	"dorisgo/sql/token"
 	"dorisgo/storage/replica"
 	"dorisgo/value"
 )
@@ -94,31 +96,43 @@ func (o *orphans) columns(p *fepb.OrphanPartition) ([]value.Column, int32) {
 	return o.n.Engine.NewestColumns(tablets)
 }
 
-// definition spells columns and key much as CREATE TABLE does.
+// definition spells the columns, and all else that decides which rows replace each other, for a CREATE TABLE.
 func definition(columns []value.Column) string {
 	var all, keys []string
-	model := "DUPLICATE"
+	model, clauses := " DUPLICATE KEY(%s)", ""
 	for _, c := range columns {
-		if c.DeleteSign {
-			model = "UNIQUE"
+		name := string(token.AppendName(nil, c.Name))
+		switch {
+		case c.DeleteSign:
+			model = " UNIQUE KEY(%s) DISTRIBUTED BY HASH(%[1]s)"
 			continue
+		case c.Name == value.PointColumn:
+			clauses = ` PROPERTIES ("merge_points" = "true")`
+			continue
+		case c.Name == meta.SequenceColumn:
+			clauses = fmt.Sprintf(` PROPERTIES ("function_column.sequence_type" = %q)`, c.Type)
+			continue
+		case c.Sequence:
+			clauses = fmt.Sprintf(` PROPERTIES ("function_column.sequence_col" = %q)`, c.Name)
+		case c.Key:
+			keys = append(keys, name)
 		}
-		text := c.Name + " " + c.Type.String()
+		text := name + " " + c.Type.String()
+		if c.Type.HasLocalZone() {
+			text += " WITH LOCAL TIME ZONE"
+		}
 		if c.Aggregation != value.NoAggregation {
-			model, text = "AGGREGATE", text+" "+c.Aggregation.String()
+			model, text = " AGGREGATE KEY(%s) DISTRIBUTED BY HASH(%[1]s)", text+" "+c.Aggregation.String()
 		}
 		if !c.Nullable {
 			text += " NOT NULL"
 		}
-		if all = append(all, text); c.Key {
-			keys = append(keys, c.Name)
-		}
+		all = append(all, text)
 	}
-	text := "(" + strings.Join(all, ", ") + ")"
 	if len(keys) > 0 {
-		text += " " + model + " KEY(" + strings.Join(keys, ", ") + ")"
+		clauses = fmt.Sprintf(model, strings.Join(keys, ", ")) + clauses
 	}
-	return text
+	return "(" + strings.Join(all, ", ") + ")" + clauses
 }
 
 func (o *orphans) find(partition int64) (*fepb.OrphanPartition, error) {

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -22,14 +23,21 @@ func TestOrphans(t *testing.T) {
 		two   = ` DISTRIBUTED BY HASH(k) BUCKETS 2 PROPERTIES ("replication_num" = "2"`
 		plain = `(k INT NOT NULL, v STRING) DUPLICATE KEY(k)`
 		keyed = `(k INT NOT NULL, at INT, v STRING NOT NULL, d DATE NOT NULL, s STRUCT<a:INT> NOT NULL) UNIQUE KEY(k)` + two + `, "function_column.sequence_col" = "at")`
-		sums  = `(k INT NOT NULL, n BIGINT SUM) AGGREGATE KEY(k)` + two + `)`
 	)
-	tables := []struct {
+	type table struct {
 		name string
 		// before and after are relative to the copy; mend prepares the table for its export.
 		before, after, mend []string
-		problem             string
-	}{{
+		problem, listed     string
+	}
+	// A table that the copy lacks is created again from what the list shows.
+	forgotten := func(name, listed string, inserts ...string) table {
+		listed = strings.ReplaceAll(listed, "'", "`")
+		create := []string{"CREATE TABLE " + name + " " + listed}
+		return table{name: name, after: append(create, inserts...), mend: create, problem: "of table db." + name, listed: listed}
+	}
+	const repeatedHour = ` VALUES ('2026-10-25 00:30:00Z', 1), ('2026-10-25 01:30:00Z', 2)`
+	tables := []table{{
 		name:    "auto",
 		before:  []string{`CREATE TABLE auto ` + plain + ` AUTO PARTITION BY LIST(k) ()` + two + `)`, `INSERT INTO auto VALUES (1, 'known')`},
 		after:   []string{`INSERT INTO auto VALUES (1, NULL), (2, 'a,"b"')`, `ALTER TABLE auto ADD COLUMN w INT`, `INSERT INTO auto VALUES (3, '', 1)`},
@@ -46,13 +54,14 @@ func TestOrphans(t *testing.T) {
 		},
 		mend:    []string{`TRUNCATE TABLE truncated`},
 		problem: "of table db.truncated",
-	}, {
-		name:    "sums",
-		after:   []string{`CREATE TABLE sums ` + sums, `INSERT INTO sums VALUES (1, 1), (2, 2)`, `INSERT INTO sums VALUES (1, 10)`},
-		mend:    []string{`CREATE TABLE sums ` + sums},
-		problem: "of table db.sums",
 	}}
+	tables = append(tables,
+		forgotten("instants", `('k' datetime WITH LOCAL TIME ZONE NOT NULL, 'kWh used' int) UNIQUE KEY('k') DISTRIBUTED BY HASH('k') PROPERTIES ("function_column.sequence_col" = "kWh used")`, `INSERT INTO instants`+repeatedHour),
+		forgotten("points", `('k' datetime(6) WITH LOCAL TIME ZONE NOT NULL, 'v' int) DUPLICATE KEY('k') PROPERTIES ("merge_points" = "true")`, `INSERT INTO points`+repeatedHour),
+		forgotten("versions", `('k' int, 'v' text) UNIQUE KEY('k') DISTRIBUTED BY HASH('k') PROPERTIES ("function_column.sequence_type" = "bigint")`, `INSERT INTO versions (k, v, __DORIS_SEQUENCE_COL__) VALUES (1, 'new', 5), (1, 'old', 3)`),
+		forgotten("sums", `('k' int NOT NULL, 'n' bigint SUM) AGGREGATE KEY('k') DISTRIBUTED BY HASH('k')`, `INSERT INTO sums VALUES (1, 1), (2, 2)`, `INSERT INTO sums VALUES (1, 10)`))
 	c := startCluster(t, 2)
+	connect(t, c.address("")).run("SET GLOBAL time_zone = 'Europe/Berlin'")
 	connect(t, c.address("")).run("CREATE DATABASE db")
 	s := connect(t, c.address("db"))
 	runAll := func(statements []string) {
@@ -103,6 +112,7 @@ func TestOrphans(t *testing.T) {
 		_, err := s.try(`INSERT INTO auto VALUES (1, 'again')`)
 		return err == nil, fmt.Sprint(err)
 	})
+	s.run(`ADMIN SET FRONTEND CONFIG ("default_replication_num" = "2")`)
 	want := map[string][][]string{}
 	for _, tt := range tables {
 		runAll(tt.after)
@@ -135,7 +145,7 @@ func TestOrphans(t *testing.T) {
 	})
 	eventually(t, time.Minute, "all backends list their orphans", func() (bool, string) {
 		code, out, told := tool(t, "", "orphans", "list", "-P", fmt.Sprint(c.mysql))
-		return code == 0 && strings.Contains(out, "(k int NOT NULL, n bigint SUM) AGGREGATE KEY(k)"), out + told
+		return code == 0 && !slices.ContainsFunc(tables, func(tt table) bool { return !strings.Contains(out, tt.listed) }), out + told
 	})
 	for _, tt := range tables {
 		ask(2, "orphans", "drop", "db."+tt.name)
