@@ -79,6 +79,7 @@ func TestChartsOfARepeatedHour(t *testing.T) {
 		b.press("[data-do=chart][data-table=" + table + "]")
 		b.until("editor.value.includes('`%s`') && results.querySelector('.chart')", table)
 		b.see(`02:30:00[.0]*\+02:00 .* 02:30:00[.0]*\+01:00`)
+		b.see(`The clocks changed. The whole axis is in UTC\+01:00`)
 		b.until("%s === '1,0,0'", shapes)
 	}
 }

@@ -156,6 +156,7 @@ export function chartsOf(result, choice = {}) {
   const notes = [
     !rows.length ? 'There are no rows to draw.' : !measures.length && `There is no column of numbers to draw over ${columns[x]}.`,
     all.length < rows.length && `${counted(rows.length - all.length, 'row')} without ${columns[x]} not drawn.`,
+    over === 'time' && placed.some(p => offsetOf(p.row[x]) !== offset) && !barred && `The clocks changed. The whole axis is in UTC${rows.at(-1)?.[x]?.match(stamp)?.[5] ?? ''}.`,
     placed.length < all.length && `Only the first ${mostBars} rows are drawn.`,
     !together && measures.length > mostCharts && `Only the first ${mostCharts} columns of numbers are drawn.`,
   ].filter(Boolean);
