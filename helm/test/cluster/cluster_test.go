@@ -223,7 +223,7 @@ func TestRollback(t *testing.T) {
 	run(t, "helm", "rollback", name)
 	// Kubernetes may not replace a pod that was never ready by itself.
 	for _, role := range []string{"fe", "be"} {
-		run(t, "kubectl", "delete", "pod", name+"-"+role+"-2", "--ignore-not-found")
+		deletePod(t, name+"-"+role+"-2")
 	}
 	ready(t)
 	awaitHealthy(t, db)
@@ -236,7 +236,7 @@ func TestStopAtOnce(t *testing.T) {
 	db := release(t)
 	l := begin(t, db)
 	for _, pod := range []string{name + "-fe-2", name + "-be-2"} {
-		run(t, "kubectl", "delete", "pod", pod)
+		deletePod(t, pod)
 		// Where the start falls depends on the cluster, so the deletions cover the first seconds.
 		for age := time.Duration(0); age <= 2*time.Second; age += 200 * time.Millisecond {
 			until(t, pod+" is not made again", func(ctx context.Context) error {
@@ -244,7 +244,7 @@ func TestStopAtOnce(t *testing.T) {
 				return err
 			})
 			time.Sleep(age)
-			run(t, "kubectl", "delete", "pod", pod, "--timeout=2m")
+			deletePod(t, pod)
 		}
 		ready(t)
 	}

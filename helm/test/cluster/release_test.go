@@ -57,6 +57,28 @@ func execute(ctx context.Context, command string, args ...string) (string, error
 	return strings.TrimSpace(stdout.String()), nil
 }
 
+// deletePod waits until a pod is gone or replaced. The wait of kubectl delete can miss the
+// replacement by a pod of the same name, and then never ends.
+func deletePod(t testing.TB, pod string, flags ...string) {
+	t.Helper()
+	getUID := []string{"get", "pod", pod, "--ignore-not-found", "-o", "jsonpath={.metadata.uid}"}
+	old := run(t, "kubectl", getUID...)
+	if old == "" {
+		return
+	}
+	run(t, "kubectl", append([]string{"delete", "pod", pod, "--ignore-not-found", "--wait=false"}, flags...)...)
+	err := poll(t.Context(), 2*time.Minute, func(ctx context.Context) error {
+		uid, err := try(ctx, "kubectl", getUID...)
+		if err == nil && uid == old {
+			err = fmt.Errorf("pod %s has not stopped", pod)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 // upgrade is helm upgrade, or install, with the values that all tests share; it waits until all
 // nodes are ready.
 func upgrade(t testing.TB, sets ...string) {

@@ -44,8 +44,8 @@ func TestUpgradeBesideSickPods(t *testing.T) {
 	time.Sleep(45 * time.Second) // longer than any other stop may take
 	l.goesOn()
 	awaitAdvice(t, db, "fe-2 --now", "be-2 --now")
-	run(t, "kubectl", "delete", "pod", name+"-fe-0", name+"-be-0")
 	for _, pod := range []string{name + "-fe-0", name + "-be-0"} {
+		deletePod(t, pod)
 		run(t, "kubectl", "wait", "--for=create", "pod/"+pod)
 		if run(t, "kubectl", "get", "pod", pod, "-o", "jsonpath={.metadata.labels.revision}") != "next" {
 			t.Errorf("%s has come back with its old revision", pod)
@@ -60,7 +60,7 @@ func TestUpgradeBesideSickPods(t *testing.T) {
 func TestWaitingPodsStopWhenAsked(t *testing.T) {
 	db := release(t)
 	upgradeBesideSickPods(t, db, func() {})
-	run(t, "kubectl", "delete", "pod", name+"-be-2", "--now", "--timeout=2m")
+	deletePod(t, name+"-be-2", "--now")
 	awaitAdvice(t, db, "be-1 --now")
 	run(t, "kubectl", "scale", "statefulset", name+"-be", "--replicas=0")
 	run(t, "kubectl", "wait", "--for=delete", "pod", "-l", "app.kubernetes.io/component=be", "--timeout=2m")

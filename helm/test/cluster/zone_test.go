@@ -129,7 +129,7 @@ func leaderAwayFrom(t *testing.T, db *sql.DB, zones map[string]string, spared st
 		if zone != spared {
 			return nil
 		}
-		run(t, "kubectl", "delete", "pod", leader)
+		deletePod(t, leader)
 		ready(t)
 		return fmt.Errorf("%s leads", leader)
 	})
