@@ -14,7 +14,7 @@ const syntaxVersion = 50799
 // /*!50503 ... */ is for servers from version 5.5.3 on: what is for newer ones than this stays a comment.
 // Dashes in there keep MySQL's meaning, on which the views in dumps depend. It overwrites sql.
 func uncomment(sql []byte, noBackslash bool) []byte {
-	if !versioned(sql) {
+	if !versioned(sql) || bytes.HasPrefix(sql, []byte("SELECT /*!40001 SQL_NO_CACHE */ ")) { // by which the parser knows a dump
 		return sql
 	}
 	var out []byte

@@ -72,11 +72,8 @@ type sortKey struct {
 	descending bool
 }
 
-// Parse returns the tree of a statement for Compile, or nil if no shape can stand for it.
+// Parse returns the tree of a statement for Compile, or nil if it is no query.
 func Parse(sql string, noBackslash bool) syntax.Query {
-	if strings.Contains(sql, "/*!") { // the parser may read it, but a shape leaves comments out
-		return nil
-	}
 	q, err := syntax.ParseQuery(sql, noBackslash)
 	if err != nil {
 		return nil
@@ -225,7 +222,7 @@ func (p *Plan) computedList(sel *syntax.Select) bool {
 			p.items = append(p.items, item{name: cmp.Or(it.Alias, it.Text), col: -1})
 		}
 	}
-	p.List = &syntax.Select{Items: sel.Items, From: sel.From, NoCache: sel.NoCache}
+	p.List = &syntax.Select{Items: sel.Items, From: sel.From}
 	for i, c := range p.Table.Columns {
 		if syntax.MayName(p.List, c.Name) {
 			p.read(i)

@@ -1,6 +1,7 @@
 package point
 
 import (
+	"bytes"
 	"unicode/utf8"
 
 	"dorisgo/sql/token"
@@ -30,7 +31,8 @@ func (st *Statement) Split(sql []byte, noBackslash bool) bool {
 		st.Shape = append(st.Shape, literalMark)
 	}
 	l := token.Lexer{Src: sql, NoBackslash: noBackslash}
-	if len(sql) > maxText || !l.Next().IsWord(sql, "SELECT") || !utf8.Valid(sql) {
+	// The parser reads what is in /*! */, but a shape leaves comments out.
+	if len(sql) > maxText || !l.Next().IsWord(sql, "SELECT") || !utf8.Valid(sql) || bytes.Contains(sql, []byte("/*!")) {
 		return false
 	}
 	t := l.Next()

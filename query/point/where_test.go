@@ -205,7 +205,7 @@ func FuzzShape(f *testing.F) {
 	f.Fuzz(func(t *testing.T, first, second string) {
 		planned, kept := compile(first)
 		st, own := compile(second)
-		if kept == nil || !bytes.Equal(planned.Shape, st.Shape) || strings.Contains(second, "/*!") {
+		if kept == nil || !bytes.Equal(planned.Shape, st.Shape) {
 			return
 		}
 		want := answer(nil)

@@ -313,8 +313,8 @@ type Outfile struct {
 type Select struct {
 	Span
 	Clauses
-	// NoCache is SQL_NO_CACHE.
-	Distinct, NoCache      bool
+	// Dump is SQL_NO_CACHE in a versioned comment, with which mysqldump reads a table.
+	Distinct, Dump         bool
 	Items                  []*Item
 	From                   []Table
 	GroupBy                []Expr

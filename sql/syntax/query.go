@@ -224,7 +224,7 @@ func (p *parser) selectQuery(start int) *Select {
 	s := &Select{}
 	for ; lookup(selectOptions, p.word()) || p.isAny("DISTINCT", "DISTINCTROW"); p.next() {
 		s.Distinct = s.Distinct || p.isAny("DISTINCT", "DISTINCTROW")
-		s.NoCache = s.NoCache || p.is("SQL_NO_CACHE")
+		s.Dump = s.Dump || p.versioned && p.is("SQL_NO_CACHE")
 	}
 	if p.is("SQL_CALC_FOUND_ROWS") {
 		p.unsupported("SQL_CALC_FOUND_ROWS")

@@ -239,7 +239,7 @@ func bindStatement(stmt syntax.Query, env *Env) (_ *Translated, findConstant fun
 	}
 	nameAsWritten(q, stmt)
 	out := &Translated{Columns: make([]Column, len(q.Items)), NoTable: len(b.tree.Tables) == 0, Locks: tail.Lock, Outfile: tail.Outfile, tree: b.tree, query: q}
-	for i, typ := range b.keepVariants(q, stmt) {
+	for i, typ := range b.keepValues(q, stmt) {
 		it := &q.Items[i]
 		out.Columns[i] = Column{Name: it.Name, Type: typ, DB: it.DB, Table: it.Table, OrgName: it.OrgName, Computed: !it.Declared && it.Literal == nil}
 		out.Columns[i].Stored, out.Columns[i].MadeInstant = storedOf(it.From, q), madeInstants[i]
@@ -341,9 +341,9 @@ func (c *Client) limit(q *logical.Query) {
 	}
 }
 
-// keepVariants lets the VARIANTs in the columns of a statement keep their types on the way into a
-// table, a file or a dump. It returns the types of the columns.
-func (b *binder) keepVariants(q *logical.Query, stmt syntax.Query) []value.Type {
+// keepValues lets VARIANTs keep their types, and floats their values, on the way into a table,
+// a file or a dump. It returns the types of the statement's columns.
+func (b *binder) keepValues(q *logical.Query, stmt syntax.Query) []value.Type {
 	s, _ := stmt.(*syntax.Select)
 	types := make([]value.Type, len(q.Items))
 	for i := range q.Items {
@@ -353,8 +353,11 @@ func (b *binder) keepVariants(q *logical.Query, stmt syntax.Query) []value.Type 
 		case it.Type == function.VariantArray && b.env.Client == nil:
 			q.Want(i, function.VariantType)
 			types[i] = function.VariantType
-		case it.IsVariant() && it.OrgName != "" && b.env.Client != nil && s != nil && s.NoCache && !q.Grouped && !q.Distinct:
-			// mysqldump reads a table so. A string keeps its quotes if an INSERT would read it as something else.
+		case s == nil || !s.Dump || it.OrgName == "" || b.env.Client == nil || q.Grouped || q.Distinct:
+		case it.Type.Kind == value.Float || it.Type.Kind == value.Double: // as numbers, mysqldump would write NULL for NaN and the infinities
+			q.Want(i, function.StringType)
+			types[i] = function.StringType
+		case it.IsVariant(): // a string keeps its quotes if an INSERT would read it as something else
 			it.Node = expr.SQL("(CASE WHEN variant_parse(variant_text($1)) = $1 THEN variant_text($1) ELSE $1 END)", it.Node)
 			it.Type, types[i] = function.StringType, function.StringType
 		}

@@ -102,6 +102,8 @@ const variantChanges = `
 
 const variantsKeepTheirTypes = `
 	SELECT /*!40001 SQL_NO_CACHE */ v FROM t WHERE k IN (1, 2, 9) ORDER BY k => "12" 12 text
+	SELECT v FROM t WHERE k = 1 => 12
+	SELECT /*!40001 SQL_NO_CACHE */ v FROM t WHERE k = 1 => "12"
 	SELECT k, v FROM t WHERE k < 4 INTO OUTFILE "file://$DIR/v_" FORMAT AS csv
 	CREATE TABLE back (k INT, v VARIANT, n INT, s STRING, j JSON) UNIQUE KEY(k) DISTRIBUTED BY HASH(k) BUCKETS 1
 	INSERT INTO back (k, v) SELECT c1, c2 FROM local("file_path" = "v_*", "format" = "csv", "shared_storage" = "true")
