@@ -9,7 +9,7 @@ var mutations = []mutation{
 
 	{"backend-identity: an address goes to a known backend", "meta/command_backend.go", `if old == nil && holder != nil {`, `if holder != nil && holder != old {`, "meta", "TestBackendsSwapAddresses"},
 	{"backend-identity: who had it has none", "meta/command_backend.go", `s.leaveAddress(holder, b.ID)`, ``, "meta", "TestBackendsSwapAddresses"},
-	{"odd-voters: a frontend that lost its address has none", "meta/command_frontend.go", `next.Host, next.RaftAddr, next.RPCAddr = "", "", ""`, ``, "meta", "TestFrontends"},
+	{"odd-voters: a frontend that lost its address has none", "meta/command_frontend.go", `next.Host, next.RaftAddr, next.RPCAddr = "", "", ""`, `_ = next`, "meta", "TestFrontends"},
 	{"frontend-identity: a frontend is where it was seen last", "fe/member/members.go", `if s.RaftAddr != "" {`, `if false {`, "fe/member", "TestEverybodyMoves"},
 
 	{"founding-once: a promise stands while its founder founds", "fe/member/enter.go", `if founder.ClusterId != was.Cluster {`, `if true {`, "fe/member", "TestAPromiseStands"},
