@@ -114,7 +114,8 @@ func definition(columns []value.Column) string {
 			continue
 		case c.Sequence:
 			clauses = fmt.Sprintf(` PROPERTIES ("function_column.sequence_col" = %q)`, c.Name)
-		case c.Key:
+		}
+		if c.Key {
 			keys = append(keys, name)
 		}
 		text := name + " " + c.Type.String()
@@ -122,7 +123,7 @@ func definition(columns []value.Column) string {
 			text += " WITH LOCAL TIME ZONE"
 		}
 		if c.Aggregation != value.NoAggregation {
-			model, text = " AGGREGATE KEY(%s) DISTRIBUTED BY HASH(%[1]s)", text+" "+c.Aggregation.String()
+			model, text = " AGGREGATE KEY(%s) DISTRIBUTED BY HASH(%[1]s)", strings.TrimSpace(text+" "+c.Aggregation.String())
 		}
 		if !c.Nullable {
 			text += " NOT NULL"

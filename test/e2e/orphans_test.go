@@ -59,6 +59,8 @@ func TestOrphans(t *testing.T) {
 		forgotten("instants", `('k' datetime WITH LOCAL TIME ZONE NOT NULL, 'kWh used' int) UNIQUE KEY('k') DISTRIBUTED BY HASH('k') PROPERTIES ("function_column.sequence_col" = "kWh used")`, `INSERT INTO instants`+repeatedHour),
 		forgotten("points", `('k' datetime(6) WITH LOCAL TIME ZONE NOT NULL, 'v' int) DUPLICATE KEY('k') PROPERTIES ("merge_points" = "true")`, `INSERT INTO points`+repeatedHour),
 		forgotten("versions", `('k' int, 'v' text) UNIQUE KEY('k') DISTRIBUTED BY HASH('k') PROPERTIES ("function_column.sequence_type" = "bigint")`, `INSERT INTO versions (k, v, __DORIS_SEQUENCE_COL__) VALUES (1, 'new', 5), (1, 'old', 3)`),
+		forgotten("ranked", `('k' int, 'at' int) UNIQUE KEY('k', 'at') DISTRIBUTED BY HASH('k', 'at') PROPERTIES ("function_column.sequence_col" = "at")`, `INSERT INTO ranked VALUES (1, 1), (1, 2)`),
+		forgotten("pairs", `('k' int, 'n' int) AGGREGATE KEY('k', 'n') DISTRIBUTED BY HASH('k', 'n')`, `INSERT INTO pairs VALUES (1, 1), (1, 1)`),
 		forgotten("sums", `('k' int NOT NULL, 'n' bigint SUM) AGGREGATE KEY('k') DISTRIBUTED BY HASH('k')`, `INSERT INTO sums VALUES (1, 1), (2, 2)`, `INSERT INTO sums VALUES (1, 10)`))
 	c := startCluster(t, 2)
 	connect(t, c.address("")).run("SET GLOBAL time_zone = 'Europe/Berlin'")
