@@ -72,7 +72,7 @@ type sortKey struct {
 	descending bool
 }
 
-// Parse returns the tree of a statement for Compile, or nil if it is no query.
+// Parse returns the tree of a statement for Compile, or nil if it does not parse as a query.
 func Parse(sql string, noBackslash bool) syntax.Query {
 	q, err := syntax.ParseQuery(sql, noBackslash)
 	if err != nil {
