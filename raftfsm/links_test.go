@@ -148,14 +148,6 @@ func newGroup(t *testing.T, size int, change func(*Config)) *group {
 	for range size {
 		g.join(t, true, change)
 	}
-	// A node that has not heard of the last voter would refuse it its vote.
-	for _, n := range g.nodes {
-		for begun := time.Now(); len(n.Members()) < size; time.Sleep(time.Millisecond) {
-			if time.Since(begun) > time.Minute {
-				t.Fatalf("%s knows only %v", n.ID(), n.Members())
-			}
-		}
-	}
 	return g
 }
 

@@ -155,7 +155,7 @@ func (n *Node) participate() {
 		}
 	}
 	n.transport.admitted.Store(true)
-	n.transport.receive(n.ctx, n.cfg.startSilence, n.raft)
+	n.transport.receive(n.ctx, n.cfg.startSilence, n.raft, n.voters)
 }
 
 func (n *Node) openTransport() {

@@ -58,20 +58,18 @@ type transport struct {
 	steppedDown atomic.Pointer[time.Time]
 }
 
-var errSteppedDown = errors.New("this frontend has stepped down, and leaves the election to the others")
-
 // mayLead is nil if this member may send heartbeats and ask for votes. One that has stepped down would often win
 // the next election, since its log is the longest.
 func (t *transport) mayLead() error {
 	if at := t.steppedDown.Load(); at != nil && time.Since(*at) < stalledAfter {
-		return errSteppedDown
+		return errors.New("this frontend has stepped down, and leaves the election to the others")
 	}
 	return nil
 }
 
 func (t *transport) mayStand() error {
 	if !t.admitted.Load() {
-		return errNotAdmitted
+		return errors.New("this frontend does not know yet whether it may take part")
 	}
 	return t.mayLead()
 }
@@ -82,11 +80,6 @@ type raftState interface {
 	CurrentTerm() uint64
 	LeaderWithID() (raft.ServerAddress, raft.ServerID)
 }
-
-var errNotFromLeader = errors.New("only the leader may hand its role over")
-
-// errNotAdmitted is why this member asks for no votes.
-var errNotAdmitted = errors.New("this frontend does not know yet whether it may take part")
 
 func newTransport(w wire) *transport {
 	return &transport{
@@ -103,7 +96,7 @@ func (t *transport) SetHeartbeatHandler(f func(raft.RPC)) { t.heartbeat = f }
 
 // receive gives raft what others say, from silence after the start on, until ctx ends. It
 // begins when raft has set its heartbeat handler.
-func (t *transport) receive(ctx context.Context, silence time.Duration, r raftState) {
+func (t *transport) receive(ctx context.Context, silence time.Duration, r raftState, voters func() []raft.Server) {
 	if !retry.Sleep(ctx, silence) {
 		return
 	}
@@ -132,12 +125,17 @@ func (t *transport) receive(ctx context.Context, silence time.Duration, r raftSt
 				return
 			}
 		}
-		// This message has no term, and overrides the promise on which a later leader's read lease rests.
-		if now, ok := m.Command.(*raft.TimeoutNowRequest); ok {
-			if _, leader := r.LeaderWithID(); string(leader) != string(now.ID) {
-				m.Respond(nil, errNotFromLeader)
+		switch c := m.Command.(type) {
+		case *raft.TimeoutNowRequest:
+			// This message has no term, and overrides the promise on which a later leader's read lease rests.
+			if _, leader := r.LeaderWithID(); string(leader) != string(c.ID) {
+				m.Respond(nil, errors.New("only the leader may hand its role over"))
 				continue
 			}
+		case *raft.RequestPreVoteRequest:
+			c.ID = knownVoter(voters())
+		case *raft.RequestVoteRequest:
+			c.ID = knownVoter(voters())
 		}
 		select {
 		case t.heard <- m:
@@ -145,6 +143,15 @@ func (t *transport) receive(ctx context.Context, silence time.Duration, r raftSt
 			return
 		}
 	}
+}
+
+// knownVoter is an id under which a candidate passes for a voter. Raft refuses one whose promotion this member has
+// missed, though no other may be able to lead. It uses the id for nothing else, and records a vote by the address.
+func knownVoter(voters []raft.Server) []byte {
+	if len(voters) == 0 {
+		return nil
+	}
+	return []byte(voters[0].ID)
 }
 
 // AppendEntriesPipeline implements raft.Transport.

@@ -29,7 +29,7 @@ func voting(t *testing.T, tr *transport, reading chan<- struct{}) (end func()) {
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	tr.SetHeartbeatHandler(nil)
-	go tr.receive(ctx, 0, follower{})
+	go tr.receive(ctx, 0, follower{}, func() []raft.Server { return nil })
 	go func() {
 		defer close(done)
 		for {
