@@ -57,9 +57,13 @@ var table = []entry{
 	{name: "storage_medium", parse: parseStorageMedium, show: shown(func(p *meta.Properties) string { return p.StorageMedium })},
 	{name: "storage_format", parse: oneOf("V2", "V3", "DEFAULT"), show: always("V2")},
 	{name: "inverted_index_storage_format", parse: parseIndexFormat, show: shown(func(p *meta.Properties) string { return p.InvertedIndexFormat })},
-	{name: "compression", parse: parseCompression, show: showCompression},
+	{name: "compression", parse: parseCompression, show: func(t *meta.Table) (string, bool) {
+		return t.Props.Compression, t.Props.Compression != defaultCompression
+	}},
 	{name: "estimate_partition_size", parse: parseEstimate, show: unlessZero(func(p *meta.Properties) string { return p.EstimatePartitionSize })},
-	{name: "enable_unique_key_merge_on_write", parse: parseMergeOnWrite, show: showMergeOnWrite},
+	{name: "enable_unique_key_merge_on_write", parse: parseMergeOnWrite, show: func(t *meta.Table) (string, bool) {
+		return strconv.FormatBool(t.Props.MergeOnWrite), t.Keys == meta.UniqueKeys
+	}},
 	{name: "light_schema_change", mutable: true, parse: parseLightSchemaChange, show: shown(func(p *meta.Properties) bool { return p.LightSchemaChange })},
 	{name: "function_column.sequence_col", parse: parseSequenceCol, show: unlessZero(func(p *meta.Properties) string { return p.SequenceCol })},
 	{name: "function_column.sequence_type", parse: parseSequenceType, show: unlessZero(func(p *meta.Properties) string { return p.SequenceType })},
@@ -69,7 +73,9 @@ var table = []entry{
 	{name: "series_key", mutable: true, parse: parseSeriesKey, show: unlessZero(func(p *meta.Properties) string { return p.SeriesKey })},
 	{name: "merge_points", parse: parseMergePoints, show: func(t *meta.Table) (string, bool) { return "true", t.Props.MergePoints }},
 	{name: "split_variants", mutable: true, parse: parseSplitVariants, show: func(t *meta.Table) (string, bool) { return "true", t.Props.SplitVariants }},
-	{name: "compaction_policy", mutable: true, parse: parsePolicy, show: showPolicy},
+	{name: "compaction_policy", mutable: true, parse: parsePolicy, show: func(t *meta.Table) (string, bool) {
+		return t.Props.CompactionPolicy, t.Props.CompactionPolicy != sizeBased
+	}},
 	timeSeriesNumber("time_series_compaction_goal_size_mbytes", 10, func(p *meta.Properties) *int64 { return &p.TimeSeriesGoalSizeMB }),
 	timeSeriesNumber("time_series_compaction_file_count_threshold", 10, func(p *meta.Properties) *int64 { return &p.TimeSeriesFileCount }),
 	timeSeriesNumber("time_series_compaction_time_threshold_seconds", 60, func(p *meta.Properties) *int64 { return &p.TimeSeriesTimeThresholdS }),
@@ -125,18 +131,6 @@ func timeSeriesNumber(name string, least int64, field func(*meta.Properties) *in
 	return entry{name: name, mutable: true, parse: parse, show: func(t *meta.Table) (string, bool) {
 		return strconv.FormatInt(*field(&t.Props), 10), t.Props.CompactionPolicy == timeSeries
 	}}
-}
-
-func showCompression(t *meta.Table) (string, bool) {
-	return t.Props.Compression, t.Props.Compression != defaultCompression
-}
-
-func showMergeOnWrite(t *meta.Table) (string, bool) {
-	return strconv.FormatBool(t.Props.MergeOnWrite), t.Keys == meta.UniqueKeys
-}
-
-func showPolicy(t *meta.Table) (string, bool) {
-	return t.Props.CompactionPolicy, t.Props.CompactionPolicy != sizeBased
 }
 
 // autoInterval is the value of group_commit_interval_ms that stands for meta.AutoIntervalMs.
