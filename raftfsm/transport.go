@@ -133,9 +133,11 @@ func (t *transport) receive(ctx context.Context, silence time.Duration, r raftSt
 				continue
 			}
 		case *raft.RequestPreVoteRequest:
-			c.ID = knownVoter(voters())
+			own := *c // a wire in memory gives all members the same request
+			own.ID, m.Command = knownVoter(voters()), &own
 		case *raft.RequestVoteRequest:
-			c.ID = knownVoter(voters())
+			own := *c
+			own.ID, m.Command = knownVoter(voters()), &own
 		}
 		select {
 		case t.heard <- m:
@@ -233,8 +235,7 @@ func (t *transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, m *
 	return err
 }
 
-// noTerm is a term that no leader has: a cluster is founded in term 1, and its first
-// leader is elected in term 2.
+// noTerm is a term that no leader has: a cluster is founded in term 1, and its first leader is elected in term 2.
 const noTerm = 1
 
 // term asks a member for its term, and changes nothing there.

@@ -117,8 +117,8 @@ var mutations = []mutation{
 	{"stalled-leader: what was left may have taken effect", "rpc/peer/leader.go", `maybe = maybe || !NotSent(err)`, ``, "rpc/peer", "TestAPausedLeaderIsLeft"},
 
 	{"raft: a vote is asked for on a live connection", "raftfsm/transport.go", `for range pooled + 1 {`, `for range 1 {`, "raftfsm", "TestAVoteFindsTheNextIncarnation"},
-	{"missed-promotions: a pre-vote", "raftfsm/transport.go", "PreVoteRequest:\n\t\t\tc.ID = knownVoter(voters())", `PreVoteRequest:`, "raftfsm", "TestAMemberVotesForAVoterThatItHasMissed"},
-	{"missed-promotions: a vote", "raftfsm/transport.go", "RequestVoteRequest:\n\t\t\tc.ID = knownVoter(voters())", `RequestVoteRequest:`, "raftfsm", "TestAMemberVotesForAVoterThatItHasMissed"},
+	{"missed-promotions: a pre-vote", "raftfsm/transport.go", "same request\n\t\t\town.ID, m.Command = knownVoter(voters()), &own", "same request\n\t\t\tm.Command = &own", "raftfsm", "TestAMemberVotesForAVoterThatItHasMissed"},
+	{"missed-promotions: a vote", "raftfsm/transport.go", "own := *c\n\t\t\town.ID, m.Command = knownVoter(voters()), &own", "own := *c\n\t\t\tm.Command = &own", "raftfsm", "TestAMemberVotesForAVoterThatItHasMissed"},
 	{"raft: a silent sender does not take a vote along", "raftfsm/transport.go", `if c.begun || c.bounded {`, `if false {`, "raftfsm", "TestHalfASnapshotEnds"},
 	{"raft: the tail is synced", "raftfsm/store.go", `err := s.file.SyncData();`, `err := error(nil);`, "raftfsm", "TestTheLogSurvivesPowerCuts"},
 	{"raft: deleted entries leave the tail", "raftfsm/store.go", ` || hi >= s.entries[0].Index`, ``, "raftfsm", "TestTheLogSurvivesPowerCuts"},
