@@ -33,7 +33,11 @@ func TestAMemberVotesForAVoterThatItHasMissed(t *testing.T) {
 				for range c.late {
 					g.join(t, false, nil)
 				}
-				for _, n := range g.nodes[c.voters:] {
+				for i, n := range g.nodes[c.voters:] {
+					// Raft ignores an answer that comes before it has counted the new voter, and no later entry makes up for it here.
+					if !slices.Contains(c.behind, c.voters+i) {
+						g.links.set(g.addr(0), g.addr(c.voters+i), condition{delay: time.Millisecond})
+					}
 					if err := g.nodes[0].AddVoter(t.Context(), n.ID()); err != nil {
 						t.Fatal(err)
 					}
