@@ -10,17 +10,15 @@ import (
 type Member struct {
 	ID    string
 	Voter bool
-	// Named is set if raft knows the server by an address, as in earlier builds, and
-	// not by its id.
+	// Named is set if raft knows the server by an address, as in earlier builds, and not by its id.
 	Named bool
 }
 
 // Members are the servers of the group, as this node knows them; none until it has a
 // part of the log.
 func (n *Node) Members() []Member {
-	future := n.raft.GetConfiguration() // has its answer at once, and never an error
 	var out []Member
-	for _, s := range future.Configuration().Servers {
+	for _, s := range n.raft.GetConfiguration().Configuration().Servers { // the future is ready at once, and never fails
 		out = append(out, Member{ID: string(s.ID), Voter: s.Suffrage == raft.Voter, Named: string(s.Address) != string(s.ID)})
 	}
 	return out
@@ -34,7 +32,9 @@ func (n *Node) AddNonvoter(ctx context.Context, id string) error {
 
 // AddVoter adds a voting server, or makes a non-voter one.
 func (n *Node) AddVoter(ctx context.Context, id string) error {
-	return n.change(ctx, "add_voter", n.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(id), 0, n.enqueueBound(ctx)))
+	added := n.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(id), 0, n.enqueueBound(ctx))
+	n.raft.Barrier(n.enqueueBound(ctx)) // raft may miss the new voter's first answer, so it needs a second entry to commit
+	return n.change(ctx, "add_voter", added)
 }
 
 // RemoveVote makes a non-voter of a server.

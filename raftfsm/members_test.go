@@ -1,11 +1,43 @@
 package raftfsm
 
 import (
+	"context"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/hashicorp/go-metrics"
 )
+
+// slowDispatch holds a leader up just after it has sent an entry, where raft's only hook is a metric.
+type slowDispatch struct{ metrics.BlackholeSink }
+
+func (*slowDispatch) AddSampleWithLabels(key []string, _ float32, _ []metrics.Label) {
+	if slices.Contains(key, "dispatchLog") {
+		time.Sleep(10 * time.Millisecond)
+	}
+}
+
+// TestAPromotionCommitsWhenItsAnswerComesEarly: the new voter answers before raft counts it, and the majority needs it.
+func TestAPromotionCommitsWhenItsAnswerComesEarly(t *testing.T) {
+	use := func(sink metrics.MetricSink) {
+		_, err := metrics.NewGlobal(&metrics.Config{FilterDefault: true, TimerGranularity: time.Millisecond}, sink)
+		must(t, err)
+	}
+	use(&slowDispatch{})
+	defer use(&metrics.BlackholeSink{})
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(t, 2, nil)
+		defer g.close(t)
+		g.join(t, false, nil)
+		time.Sleep(time.Second) // until all have the same log
+		g.cut(1)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		must(t, g.nodes[0].AddVoter(ctx, g.nodes[2].ID()))
+	})
+}
 
 // TestAMemberVotesForAVoterThatItHasMissed: only a new voter has all committed entries, so nobody else can lead.
 func TestAMemberVotesForAVoterThatItHasMissed(t *testing.T) {
@@ -33,11 +65,7 @@ func TestAMemberVotesForAVoterThatItHasMissed(t *testing.T) {
 				for range c.late {
 					g.join(t, false, nil)
 				}
-				for i, n := range g.nodes[c.voters:] {
-					// Raft ignores an answer that comes before it has counted the new voter, and no later entry makes up for it here.
-					if !slices.Contains(c.behind, c.voters+i) {
-						g.links.set(g.addr(0), g.addr(c.voters+i), condition{delay: time.Millisecond})
-					}
+				for _, n := range g.nodes[c.voters:] {
 					if err := g.nodes[0].AddVoter(t.Context(), n.ID()); err != nil {
 						t.Fatal(err)
 					}

@@ -119,6 +119,7 @@ var mutations = []mutation{
 	{"raft: a vote is asked for on a live connection", "raftfsm/transport.go", `for range pooled + 1 {`, `for range 1 {`, "raftfsm", "TestAVoteFindsTheNextIncarnation"},
 	{"missed-promotions: a pre-vote", "raftfsm/transport.go", "same request\n\t\t\town.ID, m.Command = knownVoter(voters()), &own", "same request\n\t\t\tm.Command = &own", "raftfsm", "TestAMemberVotesForAVoterThatItHasMissed"},
 	{"missed-promotions: a vote", "raftfsm/transport.go", "own := *c\n\t\t\town.ID, m.Command = knownVoter(voters()), &own", "own := *c\n\t\t\tm.Command = &own", "raftfsm", "TestAMemberVotesForAVoterThatItHasMissed"},
+	{"raft: a barrier follows a promotion", "raftfsm/members.go", `n.raft.Barrier(n.enqueueBound(ctx))`, ``, "raftfsm", "TestAPromotionCommitsWhenItsAnswerComesEarly"},
 	{"raft: a silent sender does not take a vote along", "raftfsm/transport.go", `if c.begun || c.bounded {`, `if false {`, "raftfsm", "TestHalfASnapshotEnds"},
 	{"raft: the tail is synced", "raftfsm/store.go", `err := s.file.SyncData();`, `err := error(nil);`, "raftfsm", "TestTheLogSurvivesPowerCuts"},
 	{"raft: deleted entries leave the tail", "raftfsm/store.go", ` || hi >= s.entries[0].Index`, ``, "raftfsm", "TestTheLogSurvivesPowerCuts"},
