@@ -505,12 +505,11 @@ func (n *Node) registration() *meta.RegisterFrontend {
 	return c
 }
 
-// join waits until this FE knows its cluster, which the first leader names: before
-// that other nodes would be refused.
+// join waits until this FE knows its cluster, which the first leader names: before that other nodes would be refused.
 func (n *Node) join(ctx context.Context) error {
 	for {
 		changed := n.Raft.CatalogChanged()
-		if n.cfg.Pool.Self().Identity().MetaEpoch > 0 {
+		if meta.Read(n.Raft, (*meta.State).ClusterID) != "" {
 			return nil
 		}
 		select {

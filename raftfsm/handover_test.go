@@ -108,7 +108,7 @@ func TestAHeartbeatOfANewTermGoesThroughTheMainLoop(t *testing.T) {
 	to.SetHeartbeatHandler(func(m raft.RPC) { m.Respond(&raft.AppendEntriesResponse{}, nil) })
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	go to.receive(ctx, 0, follower{}, func() []raft.Server { return nil })
+	go to.receive(ctx, 0, follower{})
 	go func() {
 		for {
 			select {

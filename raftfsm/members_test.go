@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-metrics"
+	"github.com/hashicorp/raft"
 )
 
 // slowDispatch holds a leader up just after it has sent an entry, where raft's only hook is a metric.
@@ -105,4 +106,37 @@ func TestARemovedVoterGetsNoVote(t *testing.T) {
 			}
 		}
 	})
+}
+
+// TestALateHandoverElectsOnlyAVoter: the order to take the leadership arrives after the node has lost its vote.
+func TestALateHandoverElectsOnlyAVoter(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		removed bool
+	}{{name: "it is a nonvoter"}, {name: "it has missed its removal", removed: true}} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				g := newGroup(t, 3, nil)
+				defer g.close(t)
+				time.Sleep(time.Second) // until all have the same log
+				leader, late := g.nodes[0], g.nodes[2]
+				if c.removed {
+					g.cut(2)
+					must(t, leader.Remove(t.Context(), late.ID()))
+				} else {
+					must(t, leader.RemoveVote(t.Context(), late.ID()))
+				}
+				time.Sleep(100 * time.Millisecond) // until all members have the change
+				g.links.set(g.addr(2), g.addr(0), condition{})
+				g.links.set(g.addr(2), g.addr(1), condition{})
+				term := leader.Term()
+				order := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader.ID())}}
+				must(t, g.wires[0].InmemTransport.TimeoutNow(raft.ServerID(late.ID()), g.addr(2), order, &raft.TimeoutNowResponse{}))
+				time.Sleep(time.Minute)
+				if got := leader.Leader(); got == "" || got == late.ID() || c.removed && leader.Term() != term {
+					t.Errorf("%q leads in term %d, after term %d", got, leader.Term(), term)
+				}
+			})
+		})
+	}
 }

@@ -1,6 +1,7 @@
 package raftfsm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -145,8 +146,7 @@ func (n *Node) start() error {
 	return nil
 }
 
-// participate has this node answer the other members, and ask for their votes, once it is
-// admitted.
+// participate has this node answer the other members, and ask for their votes, once it is admitted.
 func (n *Node) participate() {
 	if n.cfg.Admit != nil {
 		if err := n.cfg.Admit(n.ctx); err != nil && n.ctx.Err() == nil {
@@ -155,7 +155,7 @@ func (n *Node) participate() {
 		}
 	}
 	n.transport.admitted.Store(true)
-	n.transport.receive(n.ctx, n.cfg.startSilence, n.raft, n.voters)
+	n.transport.receive(n.ctx, n.cfg.startSilence, n.raft)
 }
 
 func (n *Node) openTransport() {
@@ -166,20 +166,18 @@ func (n *Node) openTransport() {
 		w = raft.NewNetworkTransport(network{s}, pooled, rpcTime, &logWriter{logger: n.cfg.Logger})
 	}
 	n.transport = newTransport(w)
-	n.transport.watchdog.leads, n.transport.watchdog.logger = n.leadsOthers, n.cfg.Logger
+	n.transport.voters, n.transport.watchdog.leads, n.transport.watchdog.logger = n.voters, n.leadsOthers, n.cfg.Logger
 }
 
-// who is this node as others know it. Until it has metadata, the directory or the
-// configuration knows the cluster.
+// who is this node as others know it. Until it has read its metadata, the directory knows the cluster and a recovery's epoch.
 func (n *Node) who() peer.Identity {
 	id := peer.Identity{UUID: n.id}
 	if n.dir != nil {
-		id.Cluster = n.dir.identity().ClusterID
+		stored := n.dir.identity()
+		id.Cluster, id.MetaEpoch = stored.ClusterID, stored.RecoveredEpoch
 	}
 	n.View(func(s *meta.State) {
-		if s.ClusterID() != "" {
-			id.Cluster, id.MetaEpoch = s.ClusterID(), s.MetaEpoch()
-		}
+		id.Cluster, id.MetaEpoch = cmp.Or(s.ClusterID(), id.Cluster), cmp.Or(s.MetaEpoch(), id.MetaEpoch)
 	})
 	return id
 }

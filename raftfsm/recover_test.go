@@ -44,6 +44,10 @@ func TestRecover(t *testing.T) {
 
 	n = mustOpen(t, killed, nil)
 	defer mustClose(t, n)
+	// The lost frontends can dial it while it still reads its snapshot.
+	if starting := (&Node{dir: n.dir, fsm: newFSM(0, nil)}); starting.who().MetaEpoch != 2 {
+		t.Errorf("a node that has not read its metadata yet says that it is %+v", starting.who())
+	}
 	leads(t, n)
 	if m := fmt.Sprint(n.Members()); m != fmt.Sprint([]Member{{ID: n.ID(), Voter: true}}) {
 		t.Errorf("the members are %s", m)

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -39,7 +40,8 @@ type wire interface {
 // would save a round trip where an fsync is waited for.
 type transport struct {
 	wire
-	lease *lease
+	lease  *lease
+	voters func() []raft.Server
 	// heard are the messages for raft's main loop.
 	heard     chan raft.RPC
 	heartbeat func(raft.RPC)
@@ -67,9 +69,10 @@ func (t *transport) mayLead() error {
 	return nil
 }
 
-func (t *transport) mayStand() error {
-	if !t.admitted.Load() {
-		return errors.New("this frontend does not know yet whether it may take part")
+// mayStand is nil if this member may ask for votes. A late handover makes a candidate even of a nonvoter.
+func (t *transport) mayStand(self []byte) error {
+	if !t.admitted.Load() || !slices.ContainsFunc(t.voters(), func(s raft.Server) bool { return s.ID == raft.ServerID(self) }) {
+		return errors.New("this frontend has no vote, or does not know yet whether it may take part")
 	}
 	return t.mayLead()
 }
@@ -94,9 +97,8 @@ func (t *transport) Consumer() <-chan raft.RPC { return t.heard }
 // SetHeartbeatHandler implements raft.Transport.
 func (t *transport) SetHeartbeatHandler(f func(raft.RPC)) { t.heartbeat = f }
 
-// receive gives raft what others say, from silence after the start on, until ctx ends. It
-// begins when raft has set its heartbeat handler.
-func (t *transport) receive(ctx context.Context, silence time.Duration, r raftState, voters func() []raft.Server) {
+// receive gives raft what others say, from silence after the start on, until ctx ends. Raft must have set its heartbeat handler.
+func (t *transport) receive(ctx context.Context, silence time.Duration, r raftState) {
 	if !retry.Sleep(ctx, silence) {
 		return
 	}
@@ -134,10 +136,11 @@ func (t *transport) receive(ctx context.Context, silence time.Duration, r raftSt
 			}
 		case *raft.RequestPreVoteRequest:
 			own := *c // a wire in memory gives all members the same request
-			own.ID, m.Command = knownVoter(voters()), &own
+			own.ID, m.Command = t.knownVoter(), &own
 		case *raft.RequestVoteRequest:
-			own := *c
-			own.ID, m.Command = knownVoter(voters()), &own
+			if own := *c; !c.LeadershipTransfer { // with that flag, a removed voter would depose the leader
+				own.ID, m.Command = t.knownVoter(), &own
+			}
 		}
 		select {
 		case t.heard <- m:
@@ -149,11 +152,11 @@ func (t *transport) receive(ctx context.Context, silence time.Duration, r raftSt
 
 // knownVoter is an id under which a candidate passes for a voter. Raft refuses one whose promotion this member has
 // missed, though no other may be able to lead. It uses the id for nothing else, and records a vote by the address.
-func knownVoter(voters []raft.Server) []byte {
-	if len(voters) == 0 {
-		return nil
+func (t *transport) knownVoter() []byte {
+	if voters := t.voters(); len(voters) > 0 {
+		return []byte(voters[0].ID)
 	}
-	return []byte(voters[0].ID)
+	return nil
 }
 
 // AppendEntriesPipeline implements raft.Transport.
@@ -206,7 +209,7 @@ func (t *transport) send(id raft.ServerID, to raft.ServerAddress, m *raft.Append
 
 // RequestPreVote implements raft.WithPreVote.
 func (t *transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, m *raft.RequestPreVoteRequest, answer *raft.RequestPreVoteResponse) error {
-	if err := t.mayStand(); err != nil {
+	if err := t.mayStand(m.ID); err != nil {
 		return err
 	}
 	return resendIfStale(func() error { return t.wire.RequestPreVote(id, to, m, answer) })
@@ -214,7 +217,7 @@ func (t *transport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, m *r
 
 // RequestVote implements raft.Transport.
 func (t *transport) RequestVote(id raft.ServerID, to raft.ServerAddress, m *raft.RequestVoteRequest, answer *raft.RequestVoteResponse) error {
-	if err := t.mayStand(); err != nil {
+	if err := t.mayStand(m.ID); err != nil {
 		return err
 	}
 	return resendIfStale(func() error { return t.wire.RequestVote(id, to, m, answer) })

@@ -19,6 +19,7 @@ func loopback(t *testing.T, addr string) *transport {
 	}
 	tr := newTransport(raft.NewNetworkTransport(network{plain{ln}}, pooled, rpcTime, &logWriter{logger: quiet()}))
 	tr.admitted.Store(true)
+	tr.voters = func() []raft.Server { return []raft.Server{{}} } // the tests' candidates have no id
 	return tr
 }
 
@@ -29,7 +30,7 @@ func voting(t *testing.T, tr *transport, reading chan<- struct{}) (end func()) {
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	tr.SetHeartbeatHandler(nil)
-	go tr.receive(ctx, 0, follower{}, func() []raft.Server { return nil })
+	go tr.receive(ctx, 0, follower{})
 	go func() {
 		defer close(done)
 		for {

@@ -100,8 +100,8 @@ var membership = fepb.Membership_ServiceDesc.ServiceName
 func (h *hello) answer(there Identity, serves func(service string) bool) (w welcome) {
 	looksAround := h.Service == membership || h.Service == FrontendPingService
 	registers := h.Service == RegisterService || looksAround
-	// A frontend that joins has its first metadata from raft.
-	joins := h.Service == RaftService && (h.MetaEpoch == 0 || there.MetaEpoch == 0)
+	// A frontend without a snapshot has its metadata from raft. In a later epoch than the first, each voter has a snapshot.
+	joins := h.Service == RaftService && (h.MetaEpoch == 0 && there.MetaEpoch == 1 || there.MetaEpoch == 0)
 	switch {
 	case h.Version != helloVersion:
 		w.Refused = fmt.Sprintf("the node there speaks version %d of the protocol between nodes, this one %d: run the same build on both", helloVersion, h.Version)
