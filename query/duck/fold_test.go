@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"dorisgo/block"
+	"dorisgo/test/effort"
 	"dorisgo/value"
 	"dorisgo/value/valuetest"
 )
@@ -140,12 +141,12 @@ func TestSumsAreRightOrFail(t *testing.T) {
 			foldCase{typ, value.Sum, [3]string{high, high, text(new(big.Int).Neg(most))}, high},
 			foldCase{typ, value.Sum, [3]string{"NULL", "NULL", "NULL"}, "NULL"})
 	}
-	for _, kind := range []value.Kind{value.TinyInt, value.Int, value.BigInt, value.LargeInt} {
+	for _, kind := range effort.Sample([]value.Kind{value.TinyInt, value.Int, value.BigInt, value.LargeInt}, 3) {
 		typ := value.Type{Kind: kind}
 		least := new(big.Int).Lsh(big.NewInt(-1), uint(8*typ.Width()-1))
 		add(typ, least, new(big.Int).Not(least))
 	}
-	for _, d := range [][2]uint8{{1, 0}, {9, 2}, {28, 28}, {38, 0}, {38, 9}, {38, 38}} {
+	for _, d := range effort.Sample([][2]uint8{{1, 0}, {9, 2}, {28, 28}, {38, 0}, {38, 9}, {38, 38}}, 2) {
 		most, _ := new(big.Int).SetString(strings.Repeat("9", int(d[0])), 10)
 		add(value.Type{Kind: value.Decimal, Precision: d[0], Scale: d[1]}, new(big.Int).Neg(most), most)
 	}

@@ -123,7 +123,7 @@ func TestCommitsDoNotGrowWithBackends(t *testing.T) {
 	for _, backends := range []int{3, 30} {
 		t.Run(fmt.Sprint(backends), func(t *testing.T) {
 			if backends > 3 {
-				effort.Needs(t, effort.Broad)
+				effort.Needs(t, effort.Full)
 			}
 			simulate(t, automatic, func(c *cluster) {
 				for len(c.be) < backends {

@@ -11,15 +11,14 @@ import (
 // isNamedCase is false for a run of random faults.
 func (s settings) isNamedCase() bool { return s.seed == 0 }
 
-// economize fits a simulation to the level of effort. Of the named cases, make test-all has half and the least a sixth.
+// economize fits a simulation to the level of effort. Of the named cases, make test-all has half.
+// The least has none, as they would take a third of CI's step race: make race has them all.
 func economize(t *testing.T, s settings) {
 	t.Helper()
 	if s.isNamedCase() {
-		switch hash := crc32.ChecksumIEEE([]byte(t.Name())); {
-		case hash%2 != 0:
+		effort.Needs(t, effort.Usual)
+		if crc32.ChecksumIEEE([]byte(t.Name()))%2 != 0 {
 			effort.Needs(t, effort.Broad)
-		case hash%6 != 0:
-			effort.Needs(t, effort.Usual)
 		}
 	}
 	if effort.Below(effort.Full) {
