@@ -47,8 +47,24 @@ func (t tally) add(name string, happened bool) {
 	t[name] = n
 }
 
+// missing lists what a full run must cover and has not.
+func (t tally) missing() (names []string) {
+	for name, n := range t {
+		if n == 0 && !effort.Below(effort.Full) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
 // eachSeed runs a subtest for each seed that the environment asks for.
 func eachSeed(t *testing.T, test func(t *testing.T, seed uint64)) {
+	eachSeedToCover(t, nil, test)
+}
+
+// eachSeedToCover goes on for up to ten short runs while something is missing: a few fresh seeds may not draw a rare shape.
+func eachSeedToCover(t *testing.T, seen tally, test func(t *testing.T, seed uint64)) {
 	first, length, err := uint64(1), time.Duration(0), error(nil)
 	if s := os.Getenv("RANDTEST_FOR"); s != "" {
 		length, err = time.ParseDuration(s)
@@ -61,7 +77,8 @@ func eachSeed(t *testing.T, test func(t *testing.T, seed uint64)) {
 	}
 	t.Logf("RANDTEST_SEED=%d", first)
 	end := time.Now().Add(length)
-	for seed := first; seed < first+effort.Pick[uint64](1, 1, shortRun) || time.Now().Before(end); seed++ {
+	least, most := first+effort.Pick[uint64](1, 1, shortRun), first+10*shortRun
+	for seed := first; seed < least || time.Now().Before(end) || seed < most && len(seen.missing()) > 0; seed++ {
 		// go test -failfast ends the run with the first world that fails.
 		ran := false
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -85,15 +102,15 @@ func TestRandomQueries(t *testing.T) {
 	}
 	t.Logf("if the engine crashes or hangs, its statement is in %s", c.running)
 	seen := tally{}
-	eachSeed(t, func(t *testing.T, seed uint64) { c.runWorld(t, seed, seen) })
+	eachSeedToCover(t, seen, func(t *testing.T, seed uint64) { c.runWorld(t, seed, seen) })
 	if t.Failed() {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(seen)) {
 		t.Logf("%7d %s", seen[name], name)
-		if seen[name] == 0 && !effort.Below(effort.Full) {
-			t.Errorf("the run did not cover: %s", name)
-		}
+	}
+	if missing := seen.missing(); len(missing) > 0 {
+		t.Errorf("the run did not cover %q", missing)
 	}
 	if all, compared := seen["statements"], seen["compared with DuckDB"]; compared < all*95/100 {
 		t.Errorf("DuckDB answered only %d of %d statements", compared, all)
