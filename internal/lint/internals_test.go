@@ -13,6 +13,27 @@ import (
 // repository is the tree of sources, for paths as the docs write them.
 var repository = os.DirFS("../..")
 
+// sources lists the project's files with one of some extensions. It skips bin, which has other
+// makers' code and changes while make lint runs.
+func sources(t *testing.T, extensions ...string) (files []string) {
+	t.Helper()
+	err := fs.WalkDir(repository, ".", func(file string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && (file == "bin" || file == ".git"):
+			return fs.SkipDir
+		case !d.IsDir() && slices.Contains(extensions, path.Ext(file)):
+			files = append(files, file)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
 // protocolRules maps the name of each rule of the protocol, which is its heading's anchor, to its text.
 func protocolRules(t *testing.T) map[string]string {
 	t.Helper()
@@ -84,10 +105,7 @@ var (
 // to a rule's number, which tells the reader nothing.
 func TestSourcesCiteWhatExists(t *testing.T) {
 	rules := protocolRules(t)
-	err := fs.WalkDir(repository, ".", func(file string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || !slices.Contains([]string{".go", ".proto", ".sh"}, path.Ext(file)) {
-			return err
-		}
+	for _, file := range sources(t, ".go", ".proto", ".sh") {
 		source := read(t, file)
 		for _, comment := range numberedRule.FindAllString(source, -1) {
 			t.Errorf("%s cites a number; give the reason or the rule's name: %s", file, comment)
@@ -99,9 +117,5 @@ func TestSourcesCiteWhatExists(t *testing.T) {
 				t.Errorf("%s cites %s, which does not exist", file, c[0])
 			}
 		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 }

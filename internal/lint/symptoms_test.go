@@ -1,10 +1,8 @@
 package lint
 
 import (
-	"io/fs"
-	"os"
-	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -12,12 +10,7 @@ import (
 // Operators search docs/troubleshooting.md for the text that they see: each one in its
 // index of symptoms must be one that the program can print.
 func TestSymptomsOccurInTheCode(t *testing.T) {
-	root := filepath.Join("..", "..")
-	page, err := os.ReadFile(filepath.Join(root, "docs", "troubleshooting.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, index, _ := strings.Cut(string(page), "\n## Symptoms\n")
+	_, index, _ := strings.Cut(read(t, "docs/troubleshooting.md"), "\n## Symptoms\n")
 	index, _, _ = strings.Cut(index, "\n## ")
 	var missing []string
 	for _, row := range regexp.MustCompile(`(?m)^\| (.*?) \|`).FindAllStringSubmatch(index, -1) {
@@ -28,22 +21,11 @@ func TestSymptomsOccurInTheCode(t *testing.T) {
 	if len(missing) < 10 {
 		t.Fatalf("found only %q in the index", missing)
 	}
-	err = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
-			return err
+	for _, file := range sources(t, ".go") {
+		if !strings.HasSuffix(file, "_test.go") {
+			source := read(t, file)
+			missing = slices.DeleteFunc(missing, func(text string) bool { return strings.Contains(source, text) })
 		}
-		source, err := os.ReadFile(path)
-		left := missing[:0]
-		for _, text := range missing {
-			if !strings.Contains(string(source), text) {
-				left = append(left, text)
-			}
-		}
-		missing = left
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 	for _, text := range missing {
 		t.Errorf("docs/troubleshooting.md lists %q, which no source has: change it there with the code", text)
