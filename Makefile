@@ -176,14 +176,18 @@ RACY = ^[[:space:]]*go [a-zA-Z(]|\.(Go|AfterFunc|Parallel)\(|"(sync|sync/atomic|
 RACY_PACKAGES = $$(for dir in $(filter-out ./internal/lint,$(UNIT_PACKAGES:dorisgo/%=./%)); do ! grep -qE '$(RACY)' $$dir/*.go || echo $$dir; done)
 RACE_TEST = $(GO_TEST) -race -timeout 2h
 
-.PHONY: race-unit race-cluster
+.PHONY: race-core race-unit race-cluster
 ## race: race-unit and race-cluster, with the slow tests and the samples of make test-all.
 race:
-	@$(MAKE) --no-print-directory --keep-going --jobs=1 race-unit race-cluster SHORT=
+	@$(MAKE) --no-print-directory --keep-going --jobs=1 race-unit race-cluster
 
-## race-unit: test-unit under the race detector, with smaller samples.
+## race-core: the simulation and the packages of make test under the race detector, with smaller samples.
+race-core: compiler
+	@$(RACE_TEST) $(SHORT) ./test/sim $(CORE_PACKAGES)
+
+## race-unit: test-unit under the race detector.
 race-unit: compiler
-	@$(RACE_TEST) $(SHORT) $(RACY_PACKAGES)
+	@$(RACE_TEST) $(RACY_PACKAGES)
 
 ## race-cluster: test-cluster under the race detector.
 race-cluster: compiler

@@ -12,7 +12,7 @@ import (
 func (s settings) isNamedCase() bool { return s.seed == 0 }
 
 // economize fits a simulation to the level of effort. Of the named cases, make test-all has half.
-// The least has none, as they would take a third of CI's step race: make race has them all.
+// The least has none, which keeps CI's step race short: make race has them all.
 func economize(t *testing.T, s settings) {
 	t.Helper()
 	if s.isNamedCase() {
