@@ -1,6 +1,6 @@
 version: "2"
 run:
-  timeout: 30m
+  timeout: 2h # in CI it waits for idle processors
   build-tags: [netgo, osusergo, grpcnotrace, engines, powercut]
 linters:
   default: none

@@ -181,7 +181,7 @@ RACE_TEST = $(GO_TEST) -race -timeout 2h
 race:
 	@$(MAKE) --no-print-directory --keep-going --jobs=1 race-unit race-cluster
 
-## race-core: the simulation and the packages of make test under the race detector, with smaller samples.
+## race-core: the packages of make test, with smaller samples, and one random run of the simulation under the race detector.
 race-core: compiler
 	@$(RACE_TEST) $(SHORT) ./test/sim $(CORE_PACKAGES)
 

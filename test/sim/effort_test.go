@@ -12,7 +12,7 @@ import (
 func (s settings) isNamedCase() bool { return s.seed == 0 }
 
 // economize fits a simulation to the level of effort. Of the named cases, make test-all has half.
-// The least has none, which keeps CI's step race short: make race has them all.
+// The level Least has none, which keeps CI's step race short.
 func economize(t *testing.T, s settings) {
 	t.Helper()
 	if s.isNamedCase() {
