@@ -141,7 +141,7 @@ func TestSumsAreRightOrFail(t *testing.T) {
 			foldCase{typ, value.Sum, [3]string{high, high, text(new(big.Int).Neg(most))}, high},
 			foldCase{typ, value.Sum, [3]string{"NULL", "NULL", "NULL"}, "NULL"})
 	}
-	for _, kind := range effort.Sample([]value.Kind{value.TinyInt, value.Int, value.BigInt, value.LargeInt}, 3) {
+	for _, kind := range effort.Sample([]value.Kind{value.BigInt, value.TinyInt, value.Int, value.LargeInt}, 3) {
 		typ := value.Type{Kind: kind}
 		least := new(big.Int).Lsh(big.NewInt(-1), uint(8*typ.Width()-1))
 		add(typ, least, new(big.Int).Not(least))

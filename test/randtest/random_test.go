@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// shortRun is how many worlds a full run without RANDTEST_FOR has.
+	// shortRun is how many worlds a full run without RANDTEST_FOR has at least.
 	shortRun           = 4
 	statementsPerWorld = 50
 	// statementsPerLargeWorld is lower, since the oracle compares millions of pairs for each.
@@ -78,7 +78,7 @@ func eachSeedToCover(t *testing.T, seen tally, test func(t *testing.T, seed uint
 	t.Logf("RANDTEST_SEED=%d", first)
 	end := time.Now().Add(length)
 	least, most := first+effort.Pick[uint64](1, 1, shortRun), first+10*shortRun
-	for seed := first; seed < least || time.Now().Before(end) || seed < most && len(seen.missing()) > 0; seed++ {
+	for seed := first; seed < least || time.Now().Before(end) || seed < most && !t.Failed() && len(seen.missing()) > 0; seed++ {
 		// go test -failfast ends the run with the first world that fails.
 		ran := false
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
