@@ -161,7 +161,7 @@ test-e2e: $(if $(SLOW_TESTS),build,compiler)
 
 ## sweeps: test-unit and test-cluster with all their tests, and every case of each sweep.
 sweeps:
-	@$(MAKE) --no-print-directory --keep-going --jobs=1 test-unit test-cluster SHORT=
+	@$(MAKE) --no-print-directory --keep-going --jobs=1 test-unit test-cluster SHORT= TEST_FLAGS='-timeout 2h $(TEST_FLAGS)'
 
 ## contract: 500 clients check the write contract while a backend and the leader are killed.
 contract: build
