@@ -181,9 +181,10 @@ RACE_TEST = $(GO_TEST) -race -timeout 2h
 race:
 	@$(MAKE) --no-print-directory --keep-going --jobs=1 race-unit race-cluster
 
-## race-core: the packages of make test, with smaller samples, and one random run of the simulation under the race detector.
+## race-core: under the race detector, one random run of the simulation, and small samples of the packages of make test except storage.
+# The tests of storage would take a third of the time. The simulation and the SQL tests run its code too.
 race-core: compiler
-	@$(RACE_TEST) $(SHORT) ./test/sim $(CORE_PACKAGES)
+	@$(RACE_TEST) $(SHORT) ./test/sim $(filter-out dorisgo/storage,$(CORE_PACKAGES))
 
 ## race-unit: test-unit under the race detector.
 race-unit: compiler
