@@ -109,8 +109,9 @@ FAST_LINKER = $(if $(STATIC),$(or $(MOLD),$(GOLD_$(ARCH))))
 # DWARF, yet each link would compile a program to learn whether that can be compressed.
 TEST_LDFLAGS = -compressdwarf=false$(if $(STATIC), -extldflags=-Wl$(COMMA)--no-export-dynamic)
 COMMA = ,
+TEST_TIMEOUT = 30m
 # make lint has all checks of go vet. CI adds -json by TEST_FLAGS.
-GO_TEST = $(if $(FAST_LINKER),COMPILER_PATH=$(FAST_LINKER) )go test -vet=off -timeout 30m -toolexec '$(LESS_GC)' -ldflags '$(TEST_LDFLAGS)' $(TEST_FLAGS)
+GO_TEST = $(if $(FAST_LINKER),COMPILER_PATH=$(FAST_LINKER) )go test -vet=off -timeout $(TEST_TIMEOUT) -toolexec '$(LESS_GC)' -ldflags '$(TEST_LDFLAGS)' $(TEST_FLAGS)
 # Go's monitor thread polls every 20 us in each process that has just woken up. Letting Linux fire
 # the timers of a shell and its children up to 1 ms late saves test/e2e a tenth of its CPU time.
 TIMER_SLACK = { echo 1000000 >/proc/self/timerslack_ns; } 2>/dev/null;
@@ -161,7 +162,7 @@ test-e2e: $(if $(SLOW_TESTS),build,compiler)
 
 ## sweeps: test-unit and test-cluster with all their tests, and every case of each sweep.
 sweeps:
-	@$(MAKE) --no-print-directory --keep-going --jobs=1 test-unit test-cluster SHORT= TEST_FLAGS='-timeout 2h $(TEST_FLAGS)'
+	@$(MAKE) --no-print-directory --keep-going --jobs=1 test-unit test-cluster SHORT= TEST_TIMEOUT=2h
 
 ## contract: 500 clients check the write contract while a backend and the leader are killed.
 contract: build
